@@ -30,7 +30,7 @@ public final class AotTrainingRun {
   private static final String DIRECTORY_VARIABLE = "FLOTILLA_REHEARSAL";
   private static final int CONNECTIONS = 32;
 
-  /** The rounds of six requests each. A method becomes hot after 5,000 calls. */
+  /** The rounds of each kind. A method becomes hot after 5,000 calls. */
   private static final int ROUNDS = 8_000;
 
   private static final Duration MAX_TIME = Duration.ofMinutes(2);
@@ -39,10 +39,14 @@ public final class AotTrainingRun {
 
   private final String balancerUrl;
   private final @Nullable String etcdUrl;
+  private final @Nullable String redisAddress;
   private final AtomicInteger nextRound = new AtomicInteger();
+  private final AtomicInteger nextRedisRound = new AtomicInteger();
 
-  /** Takes base URLs such as {@code http://127.0.0.1:8080}, and null if there is no etcd API. */
-  public AotTrainingRun(String balancerUrl, @Nullable String etcdUrl) {
+  /** Takes base URLs such as {@code http://127.0.0.1:8080}, and null for a port that is off. */
+  public AotTrainingRun(
+      String balancerUrl, @Nullable String etcdUrl, @Nullable String redisAddress) {
+    this.redisAddress = redisAddress;
     this.balancerUrl = balancerUrl;
     this.etcdUrl = etcdUrl;
   }
@@ -59,6 +63,7 @@ public final class AotTrainingRun {
     long endNanos = System.nanoTime() + MAX_TIME.toNanos();
     try (ExecutorService workers = Executors.newVirtualThreadPerTaskExecutor()) {
       for (int i = 0; i < CONNECTIONS; i++) {
+        workers.execute(() -> runRedisRounds(endNanos));
         workers.execute(() -> {
           for (int round = nextRound.getAndIncrement();
               round < ROUNDS && System.nanoTime() < endNanos;
@@ -80,6 +85,21 @@ public final class AotTrainingRun {
       Thread.sleep(CPU_SAMPLE_INTERVAL);
     } while (cpuTime().minus(before).compareTo(CPU_SAMPLE_INTERVAL.dividedBy(2)) > 0
         && System.nanoTime() < endNanos);
+  }
+
+  private void runRedisRounds(long endNanos) {
+    if (redisAddress == null) {
+      return;
+    }
+    try (RedisTraining redis = new RedisTraining(redisAddress)) {
+      for (int round = nextRedisRound.getAndIncrement();
+          round < ROUNDS && System.nanoTime() < endNanos;
+          round = nextRedisRound.getAndIncrement()) {
+        redis.runRound(round);
+      }
+    } catch (IOException _) {
+      // The other connections take over the remaining rounds.
+    }
   }
 
   private static Duration cpuTime() {

@@ -344,7 +344,11 @@ public final class UpCommand implements Callable<Integer> {
       }
       if (AotTrainingRun.isRequested()) {
         ClusterConfig.Endpoint etcd = config.balancer().etcd();
-        new AotTrainingRun(screen.balancerUrl(), etcd == null ? null : "http://" + etcd.advertise())
+        ClusterConfig.Endpoint redis = config.balancer().redis();
+        new AotTrainingRun(
+                screen.balancerUrl(),
+                etcd == null ? null : "http://" + etcd.advertise(),
+                redis == null ? null : redis.advertise().toString())
             .run();
         signals.stop("the rehearsal is over");
       } else {
