@@ -2,6 +2,7 @@ package dev.flotilla.client;
 
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.queue.Attempt;
+import dev.flotilla.client.queue.JobRecord;
 import dev.flotilla.client.queue.QueueWorker;
 import dev.flotilla.client.queue.StoredJob;
 import dev.flotilla.client.queue.WorkerHost;
@@ -102,7 +103,7 @@ final class HandlerThreads<T> implements WorkerHost {
     } catch (Throwable e) {
       failure = e;
     }
-    attempt.finish(failure == null ? null : failure.toString());
+    attempt.finish(failure == null ? null : JobRecord.describe(failure));
     if (failure != null) {
       LOG.warn(
           "The handler of job {} in the queue {} has failed in attempt {}",

@@ -4,6 +4,8 @@ import com.google.protobuf.ByteString;
 import java.net.URLDecoder;
 import java.net.URLEncoder;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
@@ -77,6 +79,25 @@ public record JobRecord(
 
   public boolean mustRunAlone() {
     return rescues >= RESCUES_TO_RUN_ALONE;
+  }
+
+  /** Returns the error for a handler's exception, with room for its root cause. Never throws. */
+  public static String describe(Throwable failure) {
+    try {
+      List<Throwable> chain = new ArrayList<>();
+      for (Throwable e = failure; e != null && !chain.contains(e); e = e.getCause()) {
+        chain.add(e);
+      }
+      Throwable root = chain.getLast();
+      String text = failure.toString();
+      String whole = text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS));
+      return whole.contains(root.toString()) || root.equals(failure)
+          ? whole
+          : text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS / 2)) + ", caused by " + root;
+    } catch (Throwable e) {
+      // The exception's methods are the application's code, and the attempt must end regardless.
+      return failure.getClass().getName();
+    }
   }
 
   JobRecord failed(String reason) {

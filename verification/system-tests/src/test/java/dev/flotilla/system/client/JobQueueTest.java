@@ -155,6 +155,44 @@ final class JobQueueTest extends ClientPaths {
   }
 
   @Test
+  void aDeadJobNamesTheRootCauseAfterALongMessage() {
+    Exception cause = new IOException("the disk is full");
+    Exception wrapper = new IllegalStateException("x".repeat(10_000), new RuntimeException(cause));
+    assertThat(errorAfter(wrapper))
+        .startsWith("java.lang.IllegalStateException: xxx")
+        .endsWith("caused by java.io.IOException: the disk is full");
+
+    cause.initCause(wrapper);
+    assertThat(errorAfter(wrapper)).contains("the disk is full");
+  }
+
+  @Test
+  void anExceptionWhoseMessageThrowsFailsItsAttempt() {
+    Exception broken =
+        new IOException() {
+          @Override
+          public String getMessage() {
+            throw new IllegalStateException("the response is closed");
+          }
+        };
+    assertThat(errorAfter(broken)).isEqualTo(broken.getClass().getName());
+  }
+
+  private String errorAfter(Exception failure) {
+    JobQueue<String> queue = newQueue(ann).maxAttempts(1);
+    queue.enqueue("bad");
+    try (Worker _ =
+        queue.work(
+            1,
+            _ -> {
+              throw failure;
+            })) {
+      awaitOnlyDead(1);
+    }
+    return queue.dead().findAny().orElseThrow().error();
+  }
+
+  @Test
   void unreadableJobsDieWithoutTheirNeighbours() {
     JobQueue<String> queue = newQueue(ann).maxAttempts(2);
     assertThatThrownBy(() -> queue.enqueue("x".repeat(61_441)))
