@@ -72,6 +72,7 @@ final class ClientRuntime implements AutoCloseable {
   final OpenLeases leases = new OpenLeases(this::isClientThread);
 
   final HeldLocks heldLocks = new HeldLocks();
+  final LocalWaiters lockWaiters = new LocalWaiters();
   final Set<Worker> workers = ConcurrentHashMap.newKeySet();
 
   private volatile boolean closed;

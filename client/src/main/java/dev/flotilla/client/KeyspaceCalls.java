@@ -57,6 +57,10 @@ final class KeyspaceCalls {
     runtime.heldLocks.checkNotHeld(group, name);
   }
 
+  LocalWaiters.Place joinWaiters(ByteString lock, long createRevision) {
+    return runtime.lockWaiters.join(group, lock, createRevision);
+  }
+
   /** Returns these calls with a timeout that is no longer than the given one. */
   KeyspaceCalls within(long timeoutNanos) {
     CallOptions shorter = new CallOptions(Math.min(timeoutNanos, options.timeoutNanos()), null);

@@ -28,11 +28,13 @@ final class LockQueueEntry implements LockHandle {
   /** Logs and counts the failures of {@link #checkKey}. */
   private final PeriodicTask checks = Tasks.PROCESS.named("lock-check");
 
+  private final ByteString name;
   private final Lease lease;
   private final Contender contender;
 
   private LockQueueEntry(KeyspaceCalls calls, ByteString name, ByteString value, Duration ttl) {
     this.calls = calls;
+    this.name = name;
     this.lease = Lease.grant(calls, ttl);
     // The predicate tells whether a key left by an earlier attempt with the same lease had acquired
     // the lock. A new lease has no such key.
@@ -111,16 +113,20 @@ final class LockQueueEntry implements LockHandle {
   private boolean awaitChange(Step.Await await, long startNanos, Duration timeout) {
     // The lease's renewals already show whether the keyspace answers.
     Watch predecessor = new Watch(calls, KeyInterval.ofKey(await.predecessor()), await.revision());
-    Duration left;
-    do {
-      left = remaining(startNanos, timeout);
-      if (!left.isPositive()) {
-        return false;
+    // This entry cannot get the lock while an older one waits, so the order is not affected.
+    try (LocalWaiters.Place place = calls.joinWaiters(name, contender.createRevision())) {
+      while (true) {
+        Duration left = remaining(startNanos, timeout);
+        if (!left.isPositive()) {
+          return false;
+        }
+        requireHeld();
+        Duration time = left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL;
+        if (place.isFirstOrElseWait(time) && mayHaveChanged(predecessor, time)) {
+          return true;
+        }
       }
-      requireHeld();
-    } while (!mayHaveChanged(
-        predecessor, left.compareTo(CHECK_INTERVAL) < 0 ? left : CHECK_INTERVAL));
-    return true;
+    }
   }
 
   private static boolean mayHaveChanged(Watch predecessor, Duration time) {

@@ -40,7 +40,8 @@ final class ShardedLockWaiter {
   Optional<ShardedLock> await(Duration timeout) {
     runtime.checkMayBlock();
     long startNanos = System.nanoTime();
-    try {
+    try (LocalWaiters.Place place =
+        runtime.lockWaiters.join(HeldLocks.SHARDED, key, /* rank= */ 0)) {
       while (true) {
         try {
           Optional<ShardedLock> lock = tryAcquire();
@@ -48,7 +49,9 @@ final class ShardedLockWaiter {
           if (lock.isPresent() || !left.isPositive()) {
             return lock;
           }
-          awaitChange(left.compareTo(POLL) < 0 ? left : POLL);
+          if (place.isFirstOrElseWait(left)) {
+            awaitChange(left.compareTo(POLL) < 0 ? left : POLL);
+          }
         } catch (FlotillaException e) {
           inDoubt |= e instanceof UnknownOutcomeException;
           if ((e instanceof NotAppliedException refusal
