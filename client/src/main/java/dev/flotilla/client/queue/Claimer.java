@@ -53,6 +53,7 @@ final class Claimer {
   private final WorkerMembership membership;
   private final Attempts attempts;
   private final Runnable onChange;
+  private final Runnable onLackOfJobs;
   private final List<Partition> partitions =
       IntStream.range(0, QueueKeys.PARTITIONS).mapToObj(Partition::new).toList();
 
@@ -60,13 +61,21 @@ final class Claimer {
   private @Nullable Partition drainingFor;
 
   private Cancellable wakeUp = () -> {};
+  private int lastClaimSize;
+  private boolean lackedJobs;
   private boolean stopped;
 
-  Claimer(QueueAccess access, WorkerMembership membership, Attempts attempts, Runnable onChange) {
+  Claimer(
+      QueueAccess access,
+      WorkerMembership membership,
+      Attempts attempts,
+      Runnable onChange,
+      Runnable onLackOfJobs) {
     this.access = access;
     this.membership = membership;
     this.attempts = attempts;
     this.onChange = onChange;
+    this.onLackOfJobs = onLackOfJobs;
   }
 
   void onAdded(JobKey job) {
@@ -92,6 +101,13 @@ final class Claimer {
     stopped = true;
   }
 
+  /** Returns whether a free thread has found no job since the last call. */
+  boolean getAndClearLackedJobs() {
+    boolean result = lackedJobs;
+    lackedJobs = false;
+    return result;
+  }
+
   /** Starts as many listings as the free threads justify. */
   void dispatch() {
     wakeUp.cancel();
@@ -114,7 +130,12 @@ final class Claimer {
           }
         }
       }
-      if (next == null || wanted <= 0) {
+      if (wanted <= 0) {
+        return;
+      }
+      if (next == null) {
+        lackedJobs = true;
+        onLackOfJobs.run();
         return;
       }
       if (nextNanos > 0) {
@@ -126,15 +147,16 @@ final class Claimer {
         membership.setIdle(false, this::dispatch);
         return;
       }
-      list(next, wanted);
+      list(next);
     }
   }
 
-  private void list(Partition partition, int wanted) {
+  private void list(Partition partition) {
+    // Threads that become free before the answer share its claim, which costs less than one each.
+    int limit = Math.min(QueueAccess.BATCH, 2 * Math.max(attempts.freeThreads(), lastClaimSize));
     partition.busy = true;
     partition.expected =
-        Math.min(
-            wanted, partition.backlogNanos == null ? partition.reported.size() : QueueAccess.BATCH);
+        partition.backlogNanos == null ? Math.min(limit, partition.reported.size()) : limit;
     partition.reported.clear();
     partition.backlogNanos = null;
     Cancellable slow =
@@ -144,8 +166,6 @@ final class Claimer {
               partition.expected = 0;
               dispatch();
             });
-    // More threads may be free when the answer comes.
-    int limit = 2 * Math.min(QueueAccess.BATCH / 2, attempts.freeThreads());
     access.list(
         access.keys.prefix(JobState.READY, partition.number),
         limit,
@@ -174,6 +194,7 @@ final class Claimer {
       revisit(partition, attempts.freeThreads() == 0 ? 0 : PREFERENCE_NANOS);
       return;
     }
+    lastClaimSize = jobs.size();
     List<Attempt> reserved = jobs.stream().map(job -> attempts.reserve(job, worker)).toList();
     List<Command> ops =
         jobs.stream().flatMap(job -> access.transitions.claim(job, worker).stream()).toList();

@@ -21,6 +21,9 @@ import java.util.stream.IntStream;
 
 /** Starts and stops the parts of a worker, and tells them what the queue holds. Thread-safe. */
 public final class QueueWorker {
+  /** A ready job of this age shows that no worker has a free thread. */
+  private static final long BACKLOG_MILLIS = 1_000;
+
   private final QueueAccess access;
   private final QueueEvents events;
   private final WorkerMembership membership;
@@ -35,7 +38,8 @@ public final class QueueWorker {
   private final long[] oldestMillis = new long[QueueKeys.PARTITIONS];
 
   private Cancellable watch = () -> {};
-  private boolean isWatching;
+  private Listener listener = new Listener();
+  private boolean isWatchPaused;
   private int skippedSweeps;
   private boolean hasJoined;
   private boolean stopping;
@@ -55,7 +59,7 @@ public final class QueueWorker {
         new WorkerMembership(
             access, description, settings.lease(), this::onJoined, this::onLockLost);
     this.attempts = new Attempts(access, settings, membership, events, this::onChange);
-    this.claimer = new Claimer(access, membership, attempts, this::onChange);
+    this.claimer = new Claimer(access, membership, attempts, this::onChange, this::resumeWatch);
     this.rescuer = new Rescuer(access, settings, membership, attempts);
     for (int partition = 0; partition < QueueKeys.PARTITIONS; partition++) {
       promoters.add(new Promoter(access, membership, partition));
@@ -92,7 +96,29 @@ public final class QueueWorker {
 
   private void openWatch() {
     KeyInterval keys = KeyInterval.ofPrefix(ByteString.copyFromUtf8(access.keys.prefix()));
-    watch = access.host.watchNames(keys, new Listener());
+    listener = new Listener();
+    watch = access.host.watchNames(keys, listener);
+  }
+
+  /**
+   * Every worker gets every event, which costs much when many are busy. Behind a backlog, listings
+   * find enough jobs.
+   */
+  private void pauseWatchIfBehind() {
+    boolean lackedJobs = claimer.getAndClearLackedJobs();
+    if (lackedJobs || oldestAgeMillis() < BACKLOG_MILLIS) {
+      resumeWatch();
+    } else if (listener.isWatching()) {
+      listener.end();
+      isWatchPaused = true;
+    }
+  }
+
+  private void resumeWatch() {
+    if (isWatchPaused) {
+      isWatchPaused = false;
+      openWatch();
+    }
   }
 
   /** Listens to one watch. After any gap, a new watch starts and a sweep finds what was missed. */
@@ -100,6 +126,15 @@ public final class QueueWorker {
     // Confined to the event loop.
     private boolean started;
     private boolean ended;
+
+    boolean isWatching() {
+      return started && !ended;
+    }
+
+    void end() {
+      ended = true;
+      watch.cancel();
+    }
 
     @Override
     public boolean isReady() {
@@ -119,7 +154,6 @@ public final class QueueWorker {
       access.execute(() -> {
         if (!started && !ended) {
           started = true;
-          isWatching = true;
           sweepAll();
         }
       });
@@ -140,9 +174,7 @@ public final class QueueWorker {
     public void onEnded() {
       access.execute(() -> {
         if (!ended) {
-          ended = true;
-          isWatching = false;
-          watch.cancel();
+          end();
           access.after(QueueAccess.RETRY_NANOS, QueueWorker.this::openWatch);
         }
       });
@@ -173,7 +205,8 @@ public final class QueueWorker {
   }
 
   private void sweepRegularly() {
-    if (!isWatching || !attempts.isEmpty()) {
+    pauseWatchIfBehind();
+    if (!listener.isWatching() || !attempts.isEmpty()) {
       access.markActive();
     }
     boolean idle = access.nanosSinceActive() > 2 * sweepNanos;
@@ -209,12 +242,15 @@ public final class QueueWorker {
   private void onFirstReady(int partition, Optional<JobKey> first) {
     oldestMillis[partition] =
         first.filter(job -> !job.id().isEmpty()).map(JobKey::timeMillis).orElse(Long.MAX_VALUE);
-    long oldest = Arrays.stream(oldestMillis).min().orElseThrow();
-    events.onOldestReady().accept(Math.max(0, membership.nowMillis() - oldest));
+    events.onOldestReady().accept(oldestAgeMillis());
     if (first.isPresent()) {
       claimer.onBacklog(partition);
       claimer.dispatch();
     }
+  }
+
+  private long oldestAgeMillis() {
+    return Math.max(0, membership.nowMillis() - Arrays.stream(oldestMillis).min().orElseThrow());
   }
 
   /** One listing covers all partitions, unless there are many jobs or a group is down. */

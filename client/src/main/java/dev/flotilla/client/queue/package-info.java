@@ -28,6 +28,8 @@
  * had no job and no failure for the time of a lease becomes idle: its lock lasts six times as long,
  * and it lists the keys six times less often. Before it claims a job, it shortens the lock again.
  *
+ * <p>A busy worker behind a backlog ends its watch, until it has a free thread and knows no job.
+ *
  * <p>A crash does not show which job has caused it. So a job that has been rescued twice runs alone
  * in its worker, and only then does a crash count as an attempt.
  */

@@ -193,6 +193,22 @@ final class QueueWorkerTest {
   }
 
   @Test
+  void aWorkerBehindABacklogGetsNoEventsUntilItLacksJobs() {
+    enqueueInEachPartition(Duration.ZERO);
+    enqueueInEachPartition(Duration.ZERO);
+    Host worker = new Host();
+    cluster.runFor(MINUTE.plus(SECOND));
+    assertThat(worker.started).hasSize(100);
+    assertThat(cluster.watches).isEmpty();
+
+    enqueueInEachPartition(Duration.ZERO);
+    worker.started.forEach(attempt -> attempt.finish(null));
+    cluster.runFor(Duration.ZERO);
+    assertThat(worker.started).hasSize(3 * QueueKeys.PARTITIONS);
+    assertThat(cluster.watches).hasSize(1);
+  }
+
+  @Test
   void aWorkerWithoutAWatchKeepsListing() {
     Host worker = new Host();
     worker.cannotWatch = true;
