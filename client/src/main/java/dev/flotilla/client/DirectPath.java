@@ -87,6 +87,7 @@ final class DirectPath implements ClusterPath {
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
     router.warmUp();
     this.layoutFollower = MetaLayout.follow(router, environment);
+    layoutFollower.ifPresent(MetaFollower::restWhenUnused);
   }
 
   /**
@@ -129,21 +130,29 @@ final class DirectPath implements ClusterPath {
 
   @Override
   public KvService shardedKeys() {
+    noteUse();
     return router;
+  }
+
+  private void noteUse() {
+    layoutFollower.ifPresent(MetaFollower::onUse);
   }
 
   @Override
   public MvccService keyspaces() {
+    noteUse();
     return router;
   }
 
   @Override
   public CompletableFuture<KvAnswer> read(KvRequest.Read get, CallOptions options) {
+    noteUse();
     return values.read(get, options, ValueReader.MemoryQuota.UNLIMITED);
   }
 
   @Override
   public CompletableFuture<KvAnswer> page(KvRequest.Scan scan, CallOptions options) {
+    noteUse();
     return mergingScan.page(scan, options);
   }
 
@@ -155,6 +164,7 @@ final class DirectPath implements ClusterPath {
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
       KeyInterval range, CallOptions options) {
+    noteUse();
     // Queries every group for its log position, until all responses have the same epoch.
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
@@ -191,6 +201,7 @@ final class DirectPath implements ClusterPath {
       @Nullable WatchPosition awaited,
       boolean namesOnly,
       KeyWatch.Listener listener) {
+    noteUse();
     EventFilter filter = namesOnly ? EventFilter.NOTES : EventFilter.NONE;
     KeyWatch watch = watches.watch(range, Optional.of(from), filter, listener);
     watch.start();

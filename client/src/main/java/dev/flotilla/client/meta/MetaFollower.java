@@ -25,6 +25,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -63,6 +64,9 @@ public final class MetaFollower implements AutoCloseable {
   private final Backoff backoff;
 
   private volatile boolean closed;
+  private volatile boolean restsWhenUnused;
+  private volatile boolean wasUsed;
+  private final AtomicBoolean resting = new AtomicBoolean();
 
   // No lock needed: one request is in flight at a time, and only its callback uses these fields.
   private SortedMap<String, MetaCopy.Entry> entries = new TreeMap<>();
@@ -152,8 +156,10 @@ public final class MetaFollower implements AutoCloseable {
               cursor = batch.cursor();
               if (!batch.events().isEmpty()) {
                 publish();
+                readHistory();
+              } else {
+                restOrReadHistory();
               }
-              readHistory();
             }
             case HistoryReader.Compacted compacted -> {
               cursor = compacted.oldest().at(0); // reread all keys
@@ -168,6 +174,39 @@ public final class MetaFollower implements AutoCloseable {
             }
           }
         });
+  }
+
+  /**
+   * Lets the copy lag by a poll's timeout while {@link #onUse} is not called. Every entry of the
+   * metadata group ends a poll, so idle programs would otherwise keep its nodes busy.
+   */
+  public void restWhenUnused() {
+    restsWhenUnused = true;
+  }
+
+  /** Notes that the copy is needed, and ends a rest. */
+  public void onUse() {
+    if (!wasUsed) {
+      wasUsed = true;
+      endRest();
+    }
+  }
+
+  private void restOrReadHistory() {
+    if (!restsWhenUnused || wasUsed) {
+      wasUsed = false;
+      readHistory();
+      return;
+    }
+    cursor = cursor.at(cursor.next()); // There will be new entries, so a poll would be wasted.
+    resting.set(true);
+    environment.timer().after(LONG_POLL.timeoutNanos(), this::endRest);
+  }
+
+  private void endRest() {
+    if (resting.compareAndSet(true, false)) {
+      environment.timer().after(0, this::readHistory);
+    }
   }
 
   private void apply(Event event) {

@@ -146,6 +146,29 @@ final class MetaStoreTest {
   }
 
   @Test
+  void anUnusedFollowerRestsForTwoSecondsOrUntilItIsUsed() {
+    put("users/ann", "1");
+    MetaFollower follower = meta.follow("users/", copies::add);
+    follower.restWhenUnused();
+    put("health", "1");
+
+    put("users/ann", "2");
+    world.pass(SECOND);
+    assertThat(newest()).containsEntry("users/ann", "1");
+    world.pass(SECOND);
+    assertThat(newest()).containsEntry("users/ann", "2");
+
+    put("health", "2");
+    put("users/ann", "3");
+    follower.onUse();
+    world.pass(1);
+    assertThat(newest()).containsEntry("users/ann", "3");
+    put("health", "3");
+    put("users/ann", "4");
+    assertThat(newest()).containsEntry("users/ann", "4");
+  }
+
+  @Test
   void aFollowerGetsACopyWithoutALeaderAndCatchesUpAfterAnOutage() {
     put("users/ann", "1");
     keyspace.trouble(Trouble.NO_LEADER);
