@@ -428,7 +428,7 @@ final class ClientRuntime implements AutoCloseable {
     }
     RequestTracer callerTracer = tracer.inCurrentTrace(); // the function may run on another thread
     return new TransactionLoop(
-        request -> await(request, options, callerTracer),
+        request -> await(request, options, callerTracer, sent -> {}),
         options.timeoutNanos(),
         System::nanoTime,
         TimeUnit.NANOSECONDS::sleep,
@@ -438,18 +438,29 @@ final class ClientRuntime implements AutoCloseable {
 
   /** Sends a request for sharded keys and waits for the response. */
   KvAnswer await(KvRequest request, CallOptions options) {
-    return await(request, options, tracer);
+    return await(request, options, sent -> {});
   }
 
-  private KvAnswer await(KvRequest request, CallOptions options, RequestTracer requestTracer) {
+  /** As above, but hands over the response's future, which outlives an interrupted wait. */
+  KvAnswer await(KvRequest request, CallOptions options, Consumer<CompletableFuture<?>> onSent) {
+    return await(request, options, tracer, onSent);
+  }
+
+  private KvAnswer await(
+      KvRequest request,
+      CallOptions options,
+      RequestTracer requestTracer,
+      Consumer<CompletableFuture<?>> onSent) {
     checkMayBlock();
     // Send nothing if interrupted, because the thread could not await a commit's outcome.
     if (Thread.currentThread().isInterrupted()) {
       return KvAnswer.Failed.unanswered(
           0, 0, FailureCode.UNAVAILABLE, /* isWrite= */ false, "interrupted");
     }
+    CompletableFuture<KvAnswer> answer = execute(request, options, requestTracer);
+    onSent.accept(answer);
     return await(
-        execute(request, options, requestTracer).thenApply(this::withGroupName),
+        answer.thenApply(this::withGroupName),
         options,
         message ->
             KvAnswer.Failed.unanswered(0, 0, FailureCode.TIMEOUT, request.isWrite(), message));

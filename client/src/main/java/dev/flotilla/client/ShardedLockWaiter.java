@@ -30,6 +30,9 @@ final class ShardedLockWaiter {
   /** Whether an attempt may have written the key without an answer. */
   private boolean inDoubt;
 
+  /** The latest attempt, which is still in flight if an interrupt has ended the wait for it. */
+  private CompletableFuture<?> attempt = CompletableFuture.allOf();
+
   ShardedLockWaiter(ClientRuntime runtime, CallOptions options, String name) {
     this.runtime = runtime;
     this.options = new CallOptions(options.timeoutNanos(), null);
@@ -78,7 +81,7 @@ final class ShardedLockWaiter {
     }
     long sentNanos = System.nanoTime();
     KvRequest put = KeyLease.acquisition(key, holder, Lock.TTL.toNanos());
-    KvAnswer answer = runtime.await(put, options);
+    KvAnswer answer = runtime.await(put, options, sent -> attempt = sent);
     if (answer instanceof KvAnswer.ConditionFailed) {
       return Optional.empty();
     }
@@ -110,8 +113,8 @@ final class ShardedLockWaiter {
     ByteString unanswered = holder;
     holder = newHolder();
     inDoubt = false;
-    return runtime
-        .execute(Request.get(name).operation(), options)
+    return attempt
+        .thenCompose(ended -> runtime.execute(Request.get(name).operation(), options))
         .thenCompose(answer ->
             answer instanceof KvAnswer.Found found && found.value().equals(unanswered)
                 ? lease(found.revision()).release()

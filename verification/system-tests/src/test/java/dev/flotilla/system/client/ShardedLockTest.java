@@ -85,6 +85,25 @@ final class ShardedLockTest extends ClientPaths {
     }
   }
 
+  @ParameterizedTest(autoCloseArguments = false)
+  @MethodSource("clients")
+  void anInterruptedWaiterLeavesNoKeyBehind(FlotillaClient client) throws InterruptedException {
+    for (int round = 0; round < 20; round++) {
+      Thread waiter =
+          Thread.ofPlatform()
+              .uncaughtExceptionHandler((_, _) -> {})
+              .start(() -> client.shardedLock("shop/interrupted").close());
+      while (waiter.isAlive() && waiter.getState() != Thread.State.TIMED_WAITING) {
+        Thread.onSpinWait();
+      }
+      waiter.interrupt();
+      waiter.join();
+
+      // A key without a holder would stay for ten seconds.
+      client.shardedLock("shop/interrupted", Duration.ofSeconds(8)).orElseThrow().close();
+    }
+  }
+
   @Test
   void aRenewalDuringTheFunctionIsNoConflict() {
     AtomicInteger runs = new AtomicInteger();
