@@ -11,6 +11,7 @@ import dev.flotilla.client.discovery.LayoutSources;
 import dev.flotilla.client.discovery.Rediscovery;
 import dev.flotilla.client.history.DirectFeeds;
 import dev.flotilla.client.history.EventFilter;
+import dev.flotilla.client.history.Feeds;
 import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.history.KeyWatches;
 import dev.flotilla.client.history.TaskLoop;
@@ -18,6 +19,7 @@ import dev.flotilla.client.meta.MetaFollower;
 import dev.flotilla.client.meta.MetaLayout;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.Layout;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.RouterOptions;
 import dev.flotilla.client.routing.WatchPosition;
@@ -52,11 +54,26 @@ final class DirectPath implements ClusterPath {
   /** The options for the requests of open watches, which retry indefinitely after a timeout. */
   private static final CallOptions WATCH_CALL = new CallOptions(TimeUnit.SECONDS.toNanos(5), null);
 
+  /**
+   * Workers and caches watch names, and stay correct while that lags. Checking the leader every
+   * second would be most of what an idle one costs the nodes.
+   */
+  private static final CallOptions NAME_WATCH_CALL =
+      new CallOptions(TimeUnit.SECONDS.toNanos(20), null, new RareLeaderChecks());
+
+  private record RareLeaderChecks() implements RetryPolicy {
+    @Override
+    public long pollCheckNanos() {
+      return TimeUnit.SECONDS.toNanos(10);
+    }
+  }
+
   private final GrpcConnections connections;
   private final Router router;
   private final MergingScan mergingScan;
   private final ValueReader values;
   private final KeyWatches watches;
+  private final Feeds nameFeeds;
   private final DeletionReporter deletions;
   private final Optional<MetaFollower> layoutFollower;
 
@@ -82,6 +99,7 @@ final class DirectPath implements ClusterPath {
     this.values = new ValueReader(router, System::nanoTime);
     this.watches =
         new KeyWatches(router, router, new DirectFeeds(router, loop, WATCH_CALL), loop, WATCH_CALL);
+    this.nameFeeds = new DirectFeeds(router, loop, NAME_WATCH_CALL, EventFilter.NOTES);
     this.deletions = new DeletionReporter(network, () -> router.layout().memberAddresses());
     // While a group is unreachable, fetch the layout from the configured addresses again.
     Rediscovery.attach(router, () -> rediscover(sources.get(), environment), environment.timer());
@@ -202,8 +220,10 @@ final class DirectPath implements ClusterPath {
       boolean namesOnly,
       KeyWatch.Listener listener) {
     noteUse();
-    EventFilter filter = namesOnly ? EventFilter.NOTES : EventFilter.NONE;
-    KeyWatch watch = watches.watch(range, Optional.of(from), filter, listener);
+    KeyWatch watch =
+        namesOnly
+            ? watches.watch(range, Optional.of(from), nameFeeds, listener)
+            : watches.watch(range, Optional.of(from), listener);
     watch.start();
     if (awaited != null) {
       watch.reportAt(awaited);

@@ -63,6 +63,12 @@ public final class KeyWatches implements AutoCloseable {
     return new KeyWatch(this, feeds, range, from, listener);
   }
 
+  /** Like {@link #watch}, with feeds of its own. */
+  public KeyWatch watch(
+      KeyInterval range, Optional<WatchPosition> from, Feeds own, KeyWatch.Listener listener) {
+    return new KeyWatch(this, own, range, from, listener);
+  }
+
   /**
    * Like {@link #watch}, but the groups filter the events. Such a watch polls the groups itself,
    * instead of sharing the process's change feeds.
@@ -74,7 +80,7 @@ public final class KeyWatches implements AutoCloseable {
       KeyWatch.Listener listener) {
     Feeds watchFeeds =
         filter.equals(EventFilter.NONE) ? feeds : new DirectFeeds(service, loop, options, filter);
-    return new KeyWatch(this, watchFeeds, range, from, listener);
+    return watch(range, from, watchFeeds, listener);
   }
 
   /**

@@ -74,4 +74,9 @@ public interface RetryPolicy {
   default @Nullable TraceParent traceParent() {
     return null;
   }
+
+  /** Returns how often a long poll checks that its leader is neither frozen nor cut off. */
+  default long pollCheckNanos() {
+    return 1_000_000_000L;
+  }
 }

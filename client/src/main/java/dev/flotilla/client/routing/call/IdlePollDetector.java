@@ -17,14 +17,14 @@ final class IdlePollDetector {
    * Records a poll's end at a log index, or 0 without a response. Returns whether to check the
    * leader now.
    */
-  synchronized boolean onPollEnded(long index, long nowNanos) {
+  synchronized boolean onPollEnded(long index, long nowNanos, long intervalNanos) {
     if (index > newestIndex) {
       newestIndex = index;
       idle = false;
     } else if (!idle) {
       idle = true;
       idleSinceNanos = nowNanos;
-    } else if (nowNanos - idleSinceNanos >= RetryState.POLL_LEADER_CHECK_NANOS) {
+    } else if (nowNanos - idleSinceNanos >= intervalNanos) {
       idleSinceNanos = nowNanos;
       return true;
     }

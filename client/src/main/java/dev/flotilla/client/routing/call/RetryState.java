@@ -1,6 +1,7 @@
 package dev.flotilla.client.routing.call;
 
 import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.Op;
@@ -44,9 +45,6 @@ final class RetryState {
   /** Interval of further searches for this request. */
   private static final long SUSPECT_EVERY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** Replaces both intervals above for a long poll, which is expected to wait. */
-  static final long POLL_LEADER_CHECK_NANOS = TimeUnit.SECONDS.toNanos(1);
-
   private final @Nullable RetryReason reason;
   private final String detail;
   private final boolean isHandover;
@@ -78,9 +76,9 @@ final class RetryState {
   }
 
   /** Returns how long a request waits for a response before it searches for a newer leader. */
-  static long leaderCheckDelay(Op op, boolean again, long wanRttNanos) {
+  static long leaderCheckDelay(Op op, RetryPolicy policy, boolean again, long wanRttNanos) {
     if (op == Op.MVCC_WATCH) {
-      return POLL_LEADER_CHECK_NANOS;
+      return policy.pollCheckNanos(); // a long poll is expected to wait
     }
     return again
         ? SUSPECT_EVERY_NANOS

@@ -104,7 +104,9 @@ final class RouteCall<A extends GroupAnswer> {
   /** Starts the call. The future completes normally, by the deadline or shortly after. */
   CompletableFuture<A> start() {
     retries().deposit();
-    armTimer(RetryState.leaderCheckDelay(request.op(), false, group.wanRtt.nanos(startNanos)));
+    armTimer(
+        RetryState.leaderCheckDelay(
+            request.op(), retryPolicy, false, group.wanRtt.nanos(startNanos)));
     proceed(0, true);
     return answer;
   }
@@ -487,7 +489,8 @@ final class RouteCall<A extends GroupAnswer> {
     boolean suspicious = asked != null && asked.term() > 0;
     // Armed first, so that the deadline holds even if the search for a leader fails.
     armTimer(
-        RetryState.leaderCheckDelay(request.op(), suspicious, group.wanRtt.nanos(router.now())));
+        RetryState.leaderCheckDelay(
+            request.op(), retryPolicy, suspicious, group.wanRtt.nanos(router.now())));
     if (asked != null && hasMoved()) {
       // Retry at the new group now. The old one may have been removed, and never answer.
       retry(suspected, true, RetryReason.WRONG_SHARD, "");
@@ -518,7 +521,7 @@ final class RouteCall<A extends GroupAnswer> {
   /** Looks for a newer leader if watch polls stay empty, as they do at a partitioned one. */
   private void pollEnded(long index) {
     if (request.op() == Op.MVCC_WATCH
-        && group.idlePolls.onPollEnded(index, router.now())
+        && group.idlePolls.onPollEnded(index, router.now(), retryPolicy.pollCheckNanos())
         && router.leaders.get(group.id) != null) {
       group.finder.find(() -> {});
     }

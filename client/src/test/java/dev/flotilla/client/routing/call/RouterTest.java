@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupView.Leader;
+import dev.flotilla.client.routing.RetryPolicy;
 import dev.flotilla.client.routing.call.FakeNodes.Asked;
 import dev.flotilla.client.routing.leader.LeaderCache;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -221,6 +222,25 @@ final class RouterTest extends RouterScene {
     time.pass(Duration.ofMillis(4_500));
     assertThat(news).isNotCompleted();
     assertThat(nodes.probesAt).hasSize(3 * 4);
+  }
+
+  @Test
+  void aCallerMayLetItsLongPollProbeLessOften() {
+    warmUp(1, 3);
+    nodes.probesAt.clear();
+    RetryPolicy everyThreeSeconds =
+        new RetryPolicy() {
+          @Override
+          public long pollCheckNanos() {
+            return Duration.ofSeconds(3).toNanos();
+          }
+        };
+    var _ =
+        router.execute(
+            new MvccRequest.Read(GROUP, Query.getDefaultInstance(), Consistency.STALE, 7, true),
+            new CallOptions(0, null, everyThreeSeconds));
+    time.pass(Duration.ofMillis(4_500));
+    assertThat(nodes.probesAt).hasSize(3);
   }
 
   /** Node 1 is cut off from its group at index 6. The watch either waits briefly, or not at all. */
