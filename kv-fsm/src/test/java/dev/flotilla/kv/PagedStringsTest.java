@@ -12,6 +12,7 @@ import dev.flotilla.kv.state.Messages;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.Patch;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Query;
@@ -163,6 +164,26 @@ final class PagedStringsTest {
   }
 
   @Test
+  void aTransactionReadsAStringWhoseExpiryItHasChanged() {
+    replica.apply(txn(patch(SIZE, 1, "a")));
+    Command touch = Commands.touch(KEY, 1_000, Commands.ALWAYS, false);
+
+    CommandResult stored = replica.apply(txn(Keep.KEEP_RESULTS, touch, TxnSteps.read(KEY)));
+    CommandResult result = replica.apply(txn(Keep.KEEP_OUTCOME, touch, TxnSteps.read(KEY)));
+
+    assertThat(stored.getStatus()).isEqualTo(Status.STATUS_VALUE_TOO_LARGE);
+    assertThat(result.getResults(1).getValue()).isEqualTo(utf8(patched("", SIZE, 1, "a")));
+  }
+
+  @Test
+  void aPatchNeedsPermissionToReadBecauseItsFailureRevealsTheSize() {
+    Command patch = patch(9, 0, "a");
+
+    assertThat(CommandOperation.of(patch).keyAccesses(patch))
+        .isEqualTo(CommandOperation.ADD.keyAccesses(Commands.add(KEY, 1)));
+  }
+
+  @Test
   void aWatcherIsToldOfAVersionThatIsNoLongerRetained() {
     replica.apply(txn(patch(SIZE, 0, "first")));
     long first = replica.machine.applied().index();
@@ -215,7 +236,10 @@ final class PagedStringsTest {
 
   @Test
   void patchesAndPagesNeedLevel9() {
-    for (Command command : List.of(patch(9, 0, "a"), txn(patch(9, 0, "a")), txn(readPage(0)))) {
+    // A replica of 0.7 would apply the malformed one as an empty put.
+    Command malformed = patch(0, 0, "a");
+    for (Command command :
+        List.of(patch(9, 0, "a"), malformed, txn(patch(9, 0, "a")), txn(readPage(0)))) {
       assertThat(CommandOperation.levelOf(command.toByteString())).isEqualTo(Levels.V0_8);
     }
   }

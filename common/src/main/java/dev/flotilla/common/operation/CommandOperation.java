@@ -44,8 +44,14 @@ public enum CommandOperation implements Operation<Command> {
 
     @Override
     public int level(Command command) {
-      boolean isNew = command.getPut().hasUpload() || command.getPut().getPatchedBytes() != 0;
+      boolean isNew = command.getPut().hasUpload() || ValueLimits.isPatch(command.getPut());
       return isNew ? Levels.V0_8 : super.level(command);
+    }
+
+    @Override
+    boolean revealsState(Command command) {
+      // A patch fails if the stored string is longer.
+      return ValueLimits.isPatch(command.getPut()) || super.revealsState(command);
     }
 
     @Override

@@ -29,6 +29,11 @@ public final class ValueLimits {
 
   private ValueLimits() {}
 
+  /** Returns whether the put has any field of a patch, even if it is malformed. */
+  public static boolean isPatch(Put put) {
+    return put.getPatchedBytes() != 0 || put.getPatchesCount() > 0;
+  }
+
   /** Returns whether the put patches a string of several pages, as only a transaction may. */
   public static boolean writesPages(Put put) {
     return put.getPatchedBytes() > STRING_PAGE_BYTES;

@@ -1,5 +1,7 @@
 package dev.flotilla.kv.operation;
 
+import static dev.flotilla.common.operation.ValueLimits.isPatch;
+
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.expiry.FieldExpiry;
 import dev.flotilla.common.expiry.TimeAhead;
@@ -149,10 +151,6 @@ enum ValueOperation implements KeyOperation {
 
   /** The limit on an imported key's revision keeps a slot's later revisions from overflowing. */
   private static final long MAX_RESTORED_REVISION = (1L << 53) - 1;
-
-  private static boolean isPatch(Put put) {
-    return put.getPatchedBytes() != 0 || put.getPatchesCount() > 0;
-  }
 
   private static boolean usesParts(Put put) {
     return put.getKeepParts() || put.getEditsCount() > 0;

@@ -115,8 +115,10 @@ public record DataRecord(
   }
 
   public DataRecord withExpiry(long changeRevision, long expiresAtMillis) {
-    return of(
-        revision, createRevision, changeRevision, expiresAtMillis, type, parts, storedValue());
+    DataRecord changed =
+        of(revision, createRevision, changeRevision, expiresAtMillis, type, parts, storedValue());
+    // A later operation of the same transaction may read the value.
+    return pages == null ? changed : changed.withPages(pages);
   }
 
   /** Returns a copy of the record that refers to the given parts. */
