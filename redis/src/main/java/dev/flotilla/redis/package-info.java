@@ -41,10 +41,10 @@
  *       key by name, and a large one also all keys at once. A SET whose expiry is in the past sends
  *       only {@code del}. {@code tracking-table-max-keys} limits each balancer's table.
  *   <li><b>The server.</b> {@code mem_fragmentation_ratio} is the committed heap divided by the
- *       used heap. SLOWLOG ids are not consecutive. MONITOR omits the commands that scripts call,
- *       and truncates arguments at 4 KiB. COMMAND INFO has no command tips and coarser ACL
- *       categories, and gives all keys of a command the same flags. A connection that must
- *       authenticate is closed if it has not done so within 30 seconds.
+ *       used heap. SLOWLOG ids are not consecutive. MONITOR shows a script's commands when it has
+ *       ended. COMMAND INFO has no command tips and coarser ACL categories, and gives all keys of a
+ *       command the same flags. A connection that must authenticate is closed if it has not done so
+ *       within 30 seconds.
  * </ul>
  *
  * <h2>Choice of error codes</h2>

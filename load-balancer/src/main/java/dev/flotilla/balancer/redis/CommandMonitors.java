@@ -95,7 +95,8 @@ final class CommandMonitors {
     }
     if (!isLocal && hasRoster && client.connection.mayHaveOtherBalancers()) {
       throw new CommandError(
-          "ERR MONITOR cannot show the commands of other balancers; MONITOR LOCAL shows this one's");
+          "ERR MONITOR cannot show the commands of other balancers; send MONITOR LOCAL to each"
+              + " balancer, as in: redis-cli monitor local");
     }
     if (permit.audit().mustRejectActions()) {
       throw new CommandError("TRYAGAIN the audit log cannot be written");

@@ -143,7 +143,9 @@ final class CommandMonitorsTest {
     balancers.start("b2");
     balancers.pass(100);
 
-    assertThat(client.call("MONITOR")).startsWith("-ERR").contains("MONITOR LOCAL");
+    assertThat(client.call("MONITOR"))
+        .startsWith("-ERR")
+        .contains("send MONITOR LOCAL to each", "redis-cli monitor local");
     assertThat(monitor.read()).isEqualTo(RespSocket.CLOSED);
     assertThat(client.call("MONITOR other")).startsWith("-ERR wrong number of arguments");
     assertThat(client.call("MONITOR LOCAL")).isEqualTo("+OK");
