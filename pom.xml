@@ -59,7 +59,6 @@
     <!-- -Pfull shows warnings, checks the format and runs all tests. -->
     <excludedGroups>slow</excludedGroups>
     <compiler.maxWarnings>1</compiler.maxWarnings>
-    <format.phase>none</format.phase>
     <maven.compiler.showWarnings>false</maven.compiler.showWarnings>
 
     <!-- -Prelease and -Pfull also make what is published: bills of materials, sources, Javadoc, a Maven repository. -->
@@ -73,56 +72,54 @@
     <test.fixtures>${test.support}/java</test.fixtures>
 
     <!-- Libraries. Anything not named here has its version from the Spring Boot BOM. -->
-    <spring-boot.version>4.2.0</spring-boot.version>
-    <grpc.version>1.85.1</grpc.version>
-    <!-- The code generator; newer ones do not exist for Linux. -->
-    <grpc-generator.version>1.83.1</grpc-generator.version>
-    <netty.version>4.2.21.Final</netty.version>
-    <protobuf.version>4.35.1</protobuf.version>
-    <rocksdb.version>11.8.1</rocksdb.version>
-    <hash4j.version>0.31.0</hash4j.version>
-    <snakeyaml-engine.version>3.0.1</snakeyaml-engine.version>
+    <spring-boot.version>4.2.1</spring-boot.version>
+    <grpc.version>1.86.0</grpc.version>
+    <netty.version>4.2.22.Final</netty.version>
+    <protobuf.version>4.37.1</protobuf.version>
+    <rocksdb.version>11.14.0</rocksdb.version>
+    <hash4j.version>0.32.0</hash4j.version>
+    <snakeyaml-engine.version>3.2</snakeyaml-engine.version>
     <luaj.version>3.0.1</luaj.version>
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
-    <nimbus.version>10.10</nimbus.version>
-    <opentelemetry.version>1.68.0</opentelemetry.version>
+    <nimbus.version>10.11.2</nimbus.version>
+    <opentelemetry.version>1.69.1</opentelemetry.version>
     <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
-    <aws-sdk.version>2.59.7</aws-sdk.version>
+    <aws-sdk.version>2.61.10</aws-sdk.version>
     <tink.version>1.24.0</tink.version>
     <picocli.version>4.7.7</picocli.version>
-    <jline.version>4.6.0</jline.version>
+    <jline.version>4.7.1</jline.version>
     <helm-java.version>0.0.21</helm-java.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
-    <shedlock.version>7.10.1</shedlock.version>
+    <shedlock.version>7.12.0</shedlock.version>
     <jmh.version>1.37</jmh.version>
-    <junit.version>6.0.3</junit.version>
-    <archunit.version>1.5.0</archunit.version>
+    <junit.version>6.1.3</junit.version>
+    <archunit.version>1.5.1</archunit.version>
 
     <!-- Build tools. -->
-    <errorprone.version>2.52.0</errorprone.version>
-    <nullaway.version>0.14.3</nullaway.version>
+    <errorprone.version>2.54.0</errorprone.version>
+    <nullaway.version>0.14.4</nullaway.version>
     <google-java-format.version>2.0.0</google-java-format.version>
     <skipTests>false</skipTests>
     <cyclonedx-maven-plugin.version>2.9.3</cyclonedx-maven-plugin.version>
-    <openapi-generator.version>7.27.0</openapi-generator.version>
-    <exec-maven-plugin.version>3.6.4</exec-maven-plugin.version>
-    <build-helper-maven-plugin.version>3.6.1</build-helper-maven-plugin.version>
-    <maven-toolchains-plugin.version>3.2.0</maven-toolchains-plugin.version>
+    <openapi-generator.version>7.29.0</openapi-generator.version>
+    <exec-maven-plugin.version>3.8.1</exec-maven-plugin.version>
+    <build-helper-maven-plugin.version>3.9.1</build-helper-maven-plugin.version>
+    <maven-enforcer-plugin.version>3.8.0</maven-enforcer-plugin.version>
     <maven-antrun-plugin.version>3.2.0</maven-antrun-plugin.version>
     <maven-clean-plugin.version>3.5.0</maven-clean-plugin.version>
     <maven-resources-plugin.version>3.5.0</maven-resources-plugin.version>
     <maven-compiler-plugin.version>3.16.0</maven-compiler-plugin.version>
-    <maven-surefire-plugin.version>3.5.6</maven-surefire-plugin.version>
+    <maven-surefire-plugin.version>3.7.0</maven-surefire-plugin.version>
     <maven-jar-plugin.version>3.5.1</maven-jar-plugin.version>
     <maven-dependency-plugin.version>3.11.0</maven-dependency-plugin.version>
-    <maven-install-plugin.version>3.1.4</maven-install-plugin.version>
-    <maven-deploy-plugin.version>3.1.4</maven-deploy-plugin.version>
+    <maven-install-plugin.version>3.2.0</maven-install-plugin.version>
+    <maven-deploy-plugin.version>3.2.0</maven-deploy-plugin.version>
     <maven-shade-plugin.version>3.6.2</maven-shade-plugin.version>
     <maven-javadoc-plugin.version>3.12.0</maven-javadoc-plugin.version>
-    <moditect-maven-plugin.version>1.2.2.Final</moditect-maven-plugin.version>
-    <protobuf-maven-plugin.version>3.10.3</protobuf-maven-plugin.version>
-    <spotless-maven-plugin.version>3.11.0</spotless-maven-plugin.version>
+    <moditect-maven-plugin.version>1.3.0.Final</moditect-maven-plugin.version>
+    <protobuf-maven-plugin.version>5.1.14</protobuf-maven-plugin.version>
+    <spotless-maven-plugin.version>3.12.0</spotless-maven-plugin.version>
 
     <!-- Error Prone options: every compilation has the first part, main code also has NullAway. -->
     <errorprone.args>-Xep:MissingSummary:OFF -Xep:ArrayRecordComponent:OFF -XepDisableWarningsInGeneratedCode -XepExcludedPaths:.*/generated-sources/.*</errorprone.args>
@@ -492,23 +489,6 @@
           <version>${build-helper-maven-plugin.version}</version>
         </plugin>
 
-        <!-- Finds a JDK 25 on the machine, whichever Java Maven itself runs on; compiler and tests then use it. -->
-        <plugin>
-          <groupId>org.apache.maven.plugins</groupId>
-          <artifactId>maven-toolchains-plugin</artifactId>
-          <version>${maven-toolchains-plugin.version}</version>
-          <executions>
-            <execution>
-              <id>select-jdk</id>
-              <goals>
-                <goal>select-jdk-toolchain</goal>
-              </goals>
-              <configuration>
-                <version>[${java.release},)</version>
-              </configuration>
-            </execution>
-          </executions>
-        </plugin>
 
         <plugin>
           <groupId>org.apache.maven.plugins</groupId>
@@ -582,22 +562,22 @@
           <artifactId>protobuf-maven-plugin</artifactId>
           <version>${protobuf-maven-plugin.version}</version>
           <configuration>
-            <protocVersion>${protobuf.version}</protocVersion>
+            <protoc>${protobuf.version}</protoc>
             <!-- All .proto files are in one folder and import only each other. Each module selects its part. -->
             <sourceDirectories>
               <sourceDirectory>${maven.multiModuleProjectDirectory}/proto/src/main/protobuf</sourceDirectory>
             </sourceDirectories>
             <ignoreProjectDependencies>true</ignoreProjectDependencies>
             <outputDirectory>${project.build.directory}/generated-sources/messages</outputDirectory>
-            <binaryMavenPlugins>
-              <binaryMavenPlugin>
+            <plugins>
+              <plugin kind="binary-maven">
                 <groupId>io.grpc</groupId>
                 <artifactId>protoc-gen-grpc-java</artifactId>
-                <version>${grpc-generator.version}</version>
+                <version>${grpc.version}</version>
                 <!-- gRPC's own marker annotation is enough; javax.annotation is not on the class path. -->
                 <options>@generated=omit</options>
-              </binaryMavenPlugin>
-            </binaryMavenPlugins>
+              </plugin>
+            </plugins>
           </configuration>
           <executions>
             <execution>
@@ -633,6 +613,31 @@
     </pluginManagement>
 
     <plugins>
+      <plugin>
+        <groupId>org.apache.maven.plugins</groupId>
+        <artifactId>maven-enforcer-plugin</artifactId>
+        <version>${maven-enforcer-plugin.version}</version>
+        <inherited>false</inherited>
+        <executions>
+          <execution>
+            <goals>
+              <goal>enforce</goal>
+            </goals>
+            <configuration>
+              <rules>
+                <requireMavenVersion>
+                  <version>3.10</version>
+                  <message>Flotilla needs Maven 3.10 or newer: unpack it from https://maven.apache.org, and put its bin on the PATH.</message>
+                </requireMavenVersion>
+                <requireJavaVersion>
+                  <version>${java.release}</version>
+                  <message>Flotilla needs a JDK ${java.release}: unpack one from https://adoptium.net into ~/jdk, and then 'export JAVA_HOME=~/jdk'.</message>
+                </requireJavaVersion>
+              </rules>
+            </configuration>
+          </execution>
+        </executions>
+      </plugin>
       <!-- The published poms name this one as their parent. -->
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -735,10 +740,6 @@
           </testResource>
         </testResources>
         <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-toolchains-plugin</artifactId>
-          </plugin>
           <!-- A program's class path is its whole folder, so the jars of an earlier build must not stay there.
                The program's own jar keeps its time, so that the start caches stay valid. -->
           <plugin>
@@ -788,85 +789,11 @@
             <artifactId>maven-compiler-plugin</artifactId>
             <configuration>
               <compilerArgs>
-                <!-- Under an older Java, Maven forks the compiler. It runs for seconds: optimising it costs more than it saves. -->
-                <arg>-J-XX:TieredStopAtLevel=1</arg>
                 <!-- Warnings about sun.misc.Signal cannot be switched off, and the JDK has no other way to handle signals. -->
                 <arg>-Xmaxwarns</arg>
                 <arg>${compiler.maxWarnings}</arg>
               </compilerArgs>
             </configuration>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <!-- Under an older Java, Maven cannot compile in its own JVM. All modules then share one compiler: see .mvn/javac.
-         `-P-compile-server` forks a compiler for each module instead, as on other systems. -->
-    <profile>
-      <id>compile-server</id>
-      <activation>
-        <jdk>(,25)</jdk>
-        <os>
-          <name>linux</name>
-        </os>
-      </activation>
-      <build>
-        <pluginManagement>
-          <plugins>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-compiler-plugin</artifactId>
-              <configuration>
-                <fork>true</fork>
-                <executable>${maven.multiModuleProjectDirectory}/.mvn/javac</executable>
-              </configuration>
-            </plugin>
-            <plugin>
-              <groupId>org.apache.maven.plugins</groupId>
-              <artifactId>maven-toolchains-plugin</artifactId>
-              <executions>
-                <execution>
-                  <!-- After compiling, because the compiler plugin warns when it has both a toolchain and an executable. -->
-                  <id>select-jdk</id>
-                  <phase>process-test-classes</phase>
-                </execution>
-              </executions>
-            </plugin>
-          </plugins>
-        </pluginManagement>
-        <!-- The toolchains plugin does not say how to get a missing JDK. So it first only lists the JDKs, and .mvn/javac checks them. -->
-        <plugins>
-          <plugin>
-            <groupId>org.apache.maven.plugins</groupId>
-            <artifactId>maven-toolchains-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>list-jdks</id>
-                <inherited>false</inherited>
-                <phase>validate</phase>
-                <goals>
-                  <goal>display-discovered-jdk-toolchains</goal>
-                </goals>
-              </execution>
-            </executions>
-          </plugin>
-          <plugin>
-            <groupId>org.codehaus.mojo</groupId>
-            <artifactId>exec-maven-plugin</artifactId>
-            <inherited>false</inherited>
-            <executions>
-              <execution>
-                <id>require-jdk</id>
-                <phase>initialize</phase>
-                <goals>
-                  <goal>exec</goal>
-                </goals>
-                <configuration>
-                  <executable>${maven.multiModuleProjectDirectory}/.mvn/javac</executable>
-                  <commandlineArgs>--require-jdk</commandlineArgs>
-                </configuration>
-              </execution>
-            </executions>
           </plugin>
         </plugins>
       </build>
@@ -887,13 +814,24 @@
       <properties>
         <maven.compiler.showWarnings>true</maven.compiler.showWarnings>
         <compiler.maxWarnings>100</compiler.maxWarnings>
-        <format.phase>verify</format.phase>
         <release.phase>package</release.phase>
         <bundle.phase>package</bundle.phase>
         <excludedGroups/>
       </properties>
       <build>
         <plugins>
+          <plugin>
+            <groupId>com.diffplug.spotless</groupId>
+            <artifactId>spotless-maven-plugin</artifactId>
+            <executions>
+              <execution>
+                <id>check-format</id>
+                <goals>
+                  <goal>check</goal>
+                </goals>
+              </execution>
+            </executions>
+          </plugin>
           <plugin>
             <groupId>org.apache.maven.plugins</groupId>
             <artifactId>maven-failsafe-plugin</artifactId>
@@ -928,16 +866,6 @@
                 <arg>-Xlint:all,-processing,-serial,-classfile</arg>
                 <arg>-XDcompilePolicy=simple</arg>
                 <arg>--should-stop=ifError=FLOW</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.api=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.file=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.main=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.model=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.parser=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.processing=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.tree=ALL-UNNAMED</arg>
-                <arg>-J--add-exports=jdk.compiler/com.sun.tools.javac.util=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.code=ALL-UNNAMED</arg>
-                <arg>-J--add-opens=jdk.compiler/com.sun.tools.javac.comp=ALL-UNNAMED</arg>
               </compilerArgs>
             </configuration>
             <executions>
@@ -957,32 +885,6 @@
                     <arg>-Xplugin:ErrorProne ${errorprone.args} -XepDisableAllWarnings -Xep:NullAway:OFF</arg>
                   </compilerArgs>
                 </configuration>
-              </execution>
-            </executions>
-          </plugin>
-        </plugins>
-      </build>
-    </profile>
-
-    <!-- google-java-format parses with the javac of the JVM that runs Maven, so sources in Java 25 can be checked
-         only when that JVM is a JDK 25; the build under an older one leaves the check out. -->
-    <profile>
-      <id>format</id>
-      <activation>
-        <jdk>[25,)</jdk>
-      </activation>
-      <build>
-        <plugins>
-          <plugin>
-            <groupId>com.diffplug.spotless</groupId>
-            <artifactId>spotless-maven-plugin</artifactId>
-            <executions>
-              <execution>
-                <id>check-format</id>
-                <phase>${format.phase}</phase>
-                <goals>
-                  <goal>check</goal>
-                </goals>
               </execution>
             </executions>
           </plugin>

@@ -214,8 +214,8 @@ readonly MAVEN_PROGRESS=(
 run_maven() {
   local module status=0 maven
   if ! command -v mvn >/dev/null; then
-    echo "error: the first start builds Flotilla with Maven (3.8.7 or newer), which is not on the PATH." \
-      "Install it, for instance with: apt install maven" >&2
+    echo "error: the first start builds Flotilla with Maven (3.10 or newer), which is not on the PATH." \
+      "Unpack it from https://maven.apache.org, and put its bin on the PATH." >&2
     exit "$BAD_CONFIGURATION"
   fi
   rm -rf "${made%/lib}"

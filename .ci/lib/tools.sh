@@ -5,7 +5,7 @@ readonly JDK=25
 readonly CACHE="${XDG_CACHE_HOME:-$HOME/.cache}/flotilla"
 readonly RELEASES="$CACHE/releases"
 readonly NODE_PACKAGES=verification/system-tests/src/test/resources/redis/package.json
-readonly ESLINT=(npx --yes eslint@9.39.1)
+readonly ESLINT=(npx --yes eslint@10.17.0)
 # dockerd, haproxy, nft and tc are in sbin, and install_redis puts a link into the cache.
 export PATH="$PATH:/usr/sbin:/sbin:$CACHE/bin:$CACHE/nodejs/bin"
 
@@ -216,7 +216,7 @@ install_redis_libraries() {
 }
 
 provide_node() {
-  on_path npm npx || install_from_conda nodejs 'nodejs=22'
+  on_path npm npx || install_from_conda nodejs 'nodejs=26'
 }
 
 # Arguments: a folder in the cache, then what to install.
@@ -270,7 +270,7 @@ provide_jdk_and_maven() {
     exit 1
   fi
   if ! on_path mvn; then
-    echo "error: Maven (3.8.7 or newer) is not on the PATH." >&2
+    echo "error: Maven (3.10 or newer) is not on the PATH." >&2
     exit 1
   fi
 }

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 final class PublishedJars {
   static final Path REPOSITORY = CHECKOUT.resolve("target/repository");
   static final Path PROGRAMS = Path.of("src/test/resources/outside").toAbsolutePath();
-  private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.3", "4.2.0");
+  private static final List<String> BOOTS = List.of("3.5.16", "4.0.10", "4.1.4", "4.2.1");
 
   private PublishedJars() {}
 
