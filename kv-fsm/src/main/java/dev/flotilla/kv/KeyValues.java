@@ -12,16 +12,19 @@ import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.DataRecord.PartsId;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.MarkTable;
 import dev.flotilla.kv.record.PagedStrings;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.txn.ReservationTable;
 import dev.flotilla.kv.txn.StepChecks;
 import dev.flotilla.kv.txn.TxnGroup;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.QuotaRule;
+import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -198,6 +201,16 @@ final class KeyValues implements TxnGroup {
   @Override
   public void raiseRevision(int slot) {
     state.raiseRevision(slot, 0);
+  }
+
+  @Override
+  public long takeLockNumber(int slot) {
+    return state.takeLockNumber(slot);
+  }
+
+  @Override
+  public void storeInSlots(Attempt attempt, Map<Integer, LockRecord> bySlot) {
+    state.storeInSlots(attempt, bySlot);
   }
 
   @Override

@@ -14,6 +14,7 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.PartRecord;
 import dev.flotilla.kv.record.PendingTombstones;
+import dev.flotilla.kv.record.PreparedRecord;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.Tombstone;
@@ -21,6 +22,7 @@ import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import java.util.Arrays;
 import java.util.BitSet;
+import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.BiPredicate;
 import java.util.stream.LongStream;
@@ -95,7 +97,8 @@ public final class KvCopy {
   /** Returns the slot's revision, which increases with every write to it, even across moves. */
   public long revisionOf(int slot) {
     byte[] record = engine.get(KeyCodec.slotRevisionKey(slot));
-    return record == null ? 0 : pending.revision(slot, RecordFormat.slotRevision(record));
+    long stored = record == null ? 0 : RecordFormat.slotRevision(record);
+    return pending.revision(slot, stored + state.unstoredRevisions(slot));
   }
 
   /** Returns the maximum of the applied index, the epoch and the complete slots' revisions. */
@@ -208,13 +211,13 @@ public final class KvCopy {
   }
 
   /**
-   * Copies the records of the slots into a scratch engine that holds only such copies, replacing
-   * earlier copies of the same slots. Only {@link #revisionOf} and {@link KvRestore#build} can use
-   * that engine.
+   * Copies the records of the frozen slots into a scratch engine that holds only such copies,
+   * replacing earlier copies of the same slots. Only {@link #revisionOf} and {@link
+   * KvRestore#build} can use that engine.
    */
-  public void copySlotsTo(BitSet slots, KvEngine into) {
+  public void copyFrozenSlotsTo(KvEngine into) {
     BulkWriter writer = new BulkWriter(into);
-    slots.stream()
+    frozenSlots().stream()
         .forEach(slot -> {
           writer.clear(
               RecordKeys.allocateWithPrefix(slot, 0), RecordKeys.allocateWithPrefix(slot + 1, 0));
@@ -225,7 +228,7 @@ public final class KvCopy {
 
   /**
    * Visits a slot's transaction commit decisions. The scan needs no index, so it also works on the
-   * copies made by {@link #copySlotsTo}.
+   * copies made by {@link #copyFrozenSlotsTo}.
    */
   void scanDecisions(int slot, KvEngine.Visitor visitor) {
     // The fence key is used only as the upper bound: it sorts right after the slot's decisions.
@@ -250,12 +253,31 @@ public final class KvCopy {
     return state.owns(slot);
   }
 
-  /** Visits all records of a slot, as they would be if its pending tombstone were stored. */
+  /** Visits the lock records that the group's prepared records stand for in the given slots. */
+  void scanPreparedLocks(BitSet slots, BiConsumer<byte[], byte[]> visitor) {
+    for (LockTable.Prepared each : state.locks().prepared()) {
+      PreparedRecord.parse(Objects.requireNonNull(engine.get(KeyCodec.prepared(each.attempt()))))
+          .bySlot()
+          .forEach((slot, locks) -> {
+            if (slots.get(slot)) {
+              visitor.accept(KeyCodec.locks(slot, each.attempt()), locks.bytes());
+            }
+          });
+    }
+  }
+
+  /**
+   * Visits all records of a slot, as they would be if its revision and its pending tombstone were
+   * stored. {@link #scanPreparedLocks} has the rest of its locks.
+   */
   void scanSlot(int slot, BiConsumer<byte[], byte[]> visitor) {
-    long revision = pending.databases(slot) == 0 ? 0 : revisionOf(slot);
+    long revision = revisionOf(slot);
     if (revision != 0) {
       visitor.accept(KeyCodec.slotRevisionKey(slot), RecordFormat.slotRecord(revision));
-      visitor.accept(KeyCodec.tombstone(slot), tombstoneOf(slot, revision).bytes());
+      Tombstone tombstone = tombstoneOf(slot, revision);
+      if (tombstone.databases() != 0) {
+        visitor.accept(KeyCodec.tombstone(slot), tombstone.bytes());
+      }
     }
     scan(
         slot,

@@ -20,7 +20,9 @@ import dev.flotilla.kv.txn.ParticipantSteps;
 import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.raft.fsm.AppliedPosition;
 import java.util.BitSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -80,6 +82,7 @@ public record KvRestore(
   public void build(KvEngine engine, IntFunction<Optional<KvCopy>> source, LongConsumer progress) {
     KvState state = new KvState(engine, 0);
     BulkWriter writer = new BulkWriter(engine);
+    Map<KvCopy, BitSet> copied = new LinkedHashMap<>();
     for (SlotRange range : slots) {
       for (int slot = range.from(); slot < range.to(); slot++) {
         Optional<KvCopy> found = source.apply(slot);
@@ -87,6 +90,7 @@ public record KvRestore(
           continue;
         }
         KvCopy old = found.get();
+        copied.computeIfAbsent(old, _ -> new BitSet()).set(slot);
         // The clock must not be behind the old group's, or a key read as expired would reappear.
         state.advanceClock(old.clockMillis());
         long bytesBefore = state.keyAndValueBytes();
@@ -94,6 +98,9 @@ public record KvRestore(
         progress.accept(state.keyAndValueBytes() - bytesBefore);
       }
     }
+    copied.forEach((old, taken) ->
+        old.scanPreparedLocks(
+            taken, (key, value) -> copy(key, value, old.clockMillis(), state, writer)));
     writer.finish();
     finish(state);
   }
@@ -108,6 +115,7 @@ public record KvRestore(
     KvState state = new KvState(engine, 0);
     RecordStore records = state.openRecords(new ExpiryIndex(state));
     ParticipantSteps steps = new ParticipantSteps(new KeyValues(state, records), records);
+    state.splitPrepared(_ -> true);
     new RangeSteps(state, records).endAll();
     endFlushes(state, records, cut);
     int lockedKeys = state.locks().lockedKeys();

@@ -9,6 +9,8 @@ import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.DueKeyIndex;
 import dev.flotilla.kv.record.KeyCodec;
+import dev.flotilla.kv.record.KeyLock;
+import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.LockTable;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordStore;
@@ -20,12 +22,15 @@ import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.kv.state.SweepMode;
 import dev.flotilla.kv.txn.ReservationTable;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -37,6 +42,9 @@ final class KvState extends MovableState implements QuotaGroup {
   private static final long NOT_LOADED = -1;
 
   private final long[] slotRevisions = new long[Slots.COUNT];
+
+  /** How far each slot's revision is above the stored one, which only prepared records say. */
+  private final byte[] unstoredRevisions = new byte[Slots.COUNT];
 
   private final ChangeHistory watchHistory;
   private final LargeValues largeValues;
@@ -90,11 +98,23 @@ final class KvState extends MovableState implements QuotaGroup {
     fieldExpiryIndex.load();
     sessionFilter.reset();
     locks.load();
+    loadUnstoredRevisions();
     watchHistory.reset(applied().index());
     byte[] table = get(KeyCodec.SLOT_TABLE);
     slotTable = table == null ? OwnedSlots.NONE : OwnedSlots.decode(table);
     slotTableRecord = slotTable.encode();
     quotas.load();
+  }
+
+  private void loadUnstoredRevisions() {
+    Arrays.fill(unstoredRevisions, (byte) 0);
+    for (LockTable.Prepared prepared : locks.prepared()) {
+      for (KeyLock key : prepared.locks()) {
+        int slot = key.lock().getSlot();
+        long unstored = key.lock().getNumber() - storedRevision(slot);
+        unstoredRevisions[slot] = (byte) Math.max(unstoredRevisions[slot], unstored);
+      }
+    }
   }
 
   @Override
@@ -142,7 +162,15 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Returns the counter from which the slot's writes take their revisions, initially 0. */
   @Override
   public long revision(int slot) {
-    return locks.flushes().pending().revision(slot, storedRevision(slot));
+    return locks.flushes().pending().revision(slot, revisionBeforeFlush(slot));
+  }
+
+  private long revisionBeforeFlush(int slot) {
+    return storedRevision(slot) + unstoredRevisions[slot];
+  }
+
+  int unstoredRevisions(int slot) {
+    return unstoredRevisions[slot];
   }
 
   private long storedRevision(int slot) {
@@ -160,7 +188,39 @@ final class KvState extends MovableState implements QuotaGroup {
   /** Increments the slot's revision to at least {@code min}. */
   void raiseRevision(int slot, long min) {
     storePendingTombstone(slot);
-    setRevision(slot, Math.max(storedRevision(slot) + 1, min));
+    setRevision(slot, Math.max(revisionBeforeFlush(slot) + 1, min));
+  }
+
+  /** See {@link dev.flotilla.kv.txn.TxnGroup#takeLockNumber}. */
+  long takeLockNumber(int slot) {
+    storePendingTombstone(slot);
+    if (unstoredRevisions[slot] == Byte.MAX_VALUE) {
+      storeRevision(slot);
+    }
+    unstoredRevisions[slot]++;
+    return revision(slot);
+  }
+
+  private void storeRevision(int slot) {
+    if (unstoredRevisions[slot] > 0) {
+      setRevision(slot, revisionBeforeFlush(slot));
+    }
+  }
+
+  void storeInSlots(Attempt attempt, Map<Integer, LockRecord> bySlot) {
+    bySlot.forEach((slot, inSlot) -> {
+      storeRevision(slot);
+      Objects.requireNonNull(records).replace(KeyCodec.locks(slot, attempt), null, inSlot);
+    });
+  }
+
+  @Override
+  protected void splitPrepared(IntPredicate slots) {
+    for (LockTable.Prepared each : locks.prepared()) {
+      if (each.locks().stream().anyMatch(key -> slots.test(key.lock().getSlot()))) {
+        storeInSlots(each.attempt(), Objects.requireNonNull(records).takePrepared(each.attempt()));
+      }
+    }
   }
 
   @Override
@@ -184,6 +244,7 @@ final class KvState extends MovableState implements QuotaGroup {
         current == 0 ? null : RecordFormat.slotRecord(current),
         RecordFormat.slotRecord(next));
     slotRevisions[slot] = next;
+    unstoredRevisions[slot] = 0;
   }
 
   LockTable locks() {
@@ -282,6 +343,7 @@ final class KvState extends MovableState implements QuotaGroup {
   }
 
   void assign(OwnedSlots table) {
+    splitPrepared(slot -> !table.owns(slot));
     locks.flushes().pending().slots().stream()
         .filter(slot -> !table.owns(slot))
         .forEach(this::storePendingTombstone);

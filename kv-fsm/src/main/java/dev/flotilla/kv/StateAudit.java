@@ -13,6 +13,7 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.PartRecord;
+import dev.flotilla.kv.record.PreparedRecord;
 import dev.flotilla.kv.record.RecordFormat;
 import dev.flotilla.kv.record.RecordKind;
 import dev.flotilla.kv.record.RecordValue;
@@ -138,6 +139,10 @@ public record StateAudit(
         return true;
       }
       digest += StateDigest.change(key, null, value);
+      if (slot == KeyCodec.PREPARED) {
+        PreparedRecord.parse(value).bySlot().values().forEach(this::expectLocks);
+        return true;
+      }
       RecordKind kind = RecordKind.of(key);
       RecordValue stored = kind.parse(value);
       keys += kind.countedKeys();
@@ -147,7 +152,7 @@ public record StateAudit(
         due.add(ByteBuffer.wrap(RecordKeys.expiry(record.expiresAtMillis(), key)));
       }
       if (stored instanceof LockRecord locks) {
-        locks.entries().forEach(entry -> expectedIndexHash += hashOf(entry.key(), locks.number()));
+        expectLocks(locks);
       } else if (stored instanceof IntentRecord intent) {
         visitIntent(slot, key, intent);
       } else if (stored instanceof IntentHeader header) {
@@ -162,6 +167,10 @@ public record StateAudit(
         owners.putIfAbsent(KeyCodec.garbage(slot, KeyCodec.partsIdOf(key)), 0);
       }
       return true;
+    }
+
+    private void expectLocks(LockRecord locks) {
+      locks.entries().forEach(entry -> expectedIndexHash += hashOf(entry.key(), locks.number()));
     }
 
     private void visitIntent(int slot, byte[] key, IntentRecord intent) {

@@ -44,7 +44,8 @@ final class LockLifeTest {
   private final KvReplica source = KvReplica.owningAll();
   private final KvReplica target = MoveSteps.withoutSlots(KvSettings.DEFAULT);
   private final MoveSteps move = new MoveSteps(source, target, 2);
-  private final CommandResult decided = source.apply(prepare(DECIDED, putFor("{t}a", "yes", 500)));
+  private final CommandResult decided =
+      source.apply(TxnSteps.withRecordPerSlot(prepare(DECIDED, putFor("{t}a", "yes", 500))));
   private final CommandResult aborted = source.apply(prepare(ABORTED, put("{t}b", "no")));
 
   LockLifeTest() {

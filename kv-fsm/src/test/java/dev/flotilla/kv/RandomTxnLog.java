@@ -25,11 +25,17 @@ final class RandomTxnLog {
     replica = new KvReplica(new InMemoryEngine(new SimulatedDisk(), "state"), options);
   }
 
+  /** Returns a log with both forms of Prepare. */
   List<CommittedEntry> entries(int count) {
+    return entries(count, /* isLevel8= */ false);
+  }
+
+  List<CommittedEntry> entries(int count, boolean isLevel8) {
     append(false, replica.machine.wake().orElseThrow().command());
     while (log.size() < count) {
       replica.waitMillis(random.nextInt(40));
-      Command command = next();
+      Command command =
+          isLevel8 || log.size() % 3 == 0 ? TxnSteps.withRecordPerSlot(next()) : next();
       CommandResult answer = append(true, command.toByteArray());
       if (command.hasPrepare() && answer.getStatus() == Status.STATUS_OK) {
         Attempt attempt = command.getPrepare().getAttempt();

@@ -72,9 +72,15 @@ final class TxnSteps {
   }
 
   static Command prepare(Attempt attempt, Keep keep, Part.Builder part) {
-    return Command.newBuilder()
-        .setPrepare(Prepare.newBuilder().setAttempt(attempt).setKeep(keep).setPart(part))
-        .build();
+    Prepare.Builder prepare = Prepare.newBuilder().setAttempt(attempt).setOneRecord(true);
+    return Command.newBuilder().setPrepare(prepare.setKeep(keep).setPart(part)).build();
+  }
+
+  /** Returns the command as a coordinator sends it below level 9. */
+  static Command withRecordPerSlot(Command command) {
+    return command.hasPrepare()
+        ? command.toBuilder().setPrepare(command.getPrepare().toBuilder().clearOneRecord()).build()
+        : command;
   }
 
   /** The Commit of client 1's command {@code seq}, whose own operations come first. */

@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Claim;
@@ -168,7 +169,8 @@ final class TxnAttempt {
         Prepare.newBuilder()
             .setAttempt(id)
             .setPart(plan.message(part))
-            .setKeep(plan.resultRetention());
+            .setKeep(plan.resultRetention())
+            .setOneRecord(router.level() >= Levels.V0_8);
     if (reservation != null) {
       prepare.setClaim(reservation);
     }

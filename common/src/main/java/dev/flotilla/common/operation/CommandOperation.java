@@ -200,6 +200,11 @@ public enum CommandOperation implements Operation<Command> {
     public List<Command> nestedCommands(Command command) {
       return command.getPrepare().getPart().getOpsList();
     }
+
+    @Override
+    public int level(Command command) {
+      return command.getPrepare().getOneRecord() ? Levels.V0_8 : super.level(command);
+    }
   },
 
   COMMIT("commit", false) {

@@ -13,7 +13,6 @@ import dev.flotilla.proto.kv.v1.KeyspaceCount;
 import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.List;
-import java.util.Objects;
 import java.util.OptionalLong;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
@@ -156,7 +155,6 @@ public final class CountQueries {
   }
 
   private long preparedAtMillis(KeyLock lock) {
-    byte[] recordKey = KeyCodec.locks(lock.lock().getSlot(), lock.attempt());
-    return Objects.requireNonNull(records.locks().find(recordKey)).preparedAtMillis();
+    return records.locks().takenAtMillis(lock).orElseThrow();
   }
 }

@@ -7,6 +7,7 @@ import dev.flotilla.kv.record.SlotRecord;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.mvcc.v1.MovedIn;
 import java.util.BitSet;
+import java.util.function.IntPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,6 +56,12 @@ public abstract class MovableState extends ReplicatedState {
    * it has one. That must happen before the slot changes or leaves the group.
    */
   protected abstract void storePendingTombstone(int slot);
+
+  /**
+   * Replaces each {@link dev.flotilla.kv.record.PreparedRecord} that has a lock in one of the slots
+   * with records in its slots. That must happen before a slot leaves the group.
+   */
+  protected abstract void splitPrepared(IntPredicate slots);
 
   /** Called when a move has replaced a tombstone, which changes which stored keys count. */
   protected abstract void invalidateKeyCounts();

@@ -121,6 +121,7 @@ public final class MoveExecutor {
     // The sessions' changes are buffered until the end of the apply batch. Write them now, or a
     // Trim later in this batch could delete the sessions, and the buffer would recreate them.
     sessions.flush();
+    state.splitPrepared(slots::get);
     slots.stream().forEach(state::storePendingTombstone);
     setOutgoing(MoveState.of(id, Phase.FROZEN, slots, state.entryIndex()));
     return ok();

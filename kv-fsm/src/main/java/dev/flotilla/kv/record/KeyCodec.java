@@ -32,6 +32,9 @@ public final class KeyCodec {
    */
   public static final int PENDING_KEYS = 0xFFFA;
 
+  /** Key prefix of the {@link PreparedRecord}s. */
+  public static final int PREPARED = 0xFFF9;
+
   /** The size of an attempt's id: its ballot, a random number and the primary slot. */
   private static final int ATTEMPT_BYTES = 18;
 
@@ -107,6 +110,11 @@ public final class KeyCodec {
   /** Returns the key of an attempt's lock record in a slot. */
   public static byte[] locks(int slot, Attempt attempt) {
     return attemptKey(slot, RecordKind.LOCKS, attempt);
+  }
+
+  /** Returns the key of an attempt's {@link PreparedRecord}. */
+  public static byte[] prepared(Attempt attempt) {
+    return locks(PREPARED, attempt);
   }
 
   public static byte[] flushLock(int slot, Attempt attempt) {

@@ -1,11 +1,13 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
 import dev.flotilla.proto.kv.v1.PartEdit;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The stored locks and pending writes that one attempt of a two-phase commit has in one slot. A
@@ -13,9 +15,10 @@ import java.util.List;
  *
  * @param number the lock number: the slot's revision after the prepare step, which also becomes the
  *     revision of the writes
- * @param bytes the encoded form of this record
+ * @param encoded the stored form, or null for a slot of a {@link PreparedRecord}
  */
-public record LockRecord(long number, long preparedAtMillis, List<Entry> entries, byte[] bytes)
+public record LockRecord(
+    long number, long preparedAtMillis, List<Entry> entries, byte @Nullable [] encoded)
     implements RecordValue {
   /** The tag of a lock without a write. The next four are the kinds of {@link PendingWrite}. */
   private static final int NONE = 0;
@@ -51,13 +54,27 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
 
   public static LockRecord of(long number, long preparedAtMillis, List<Entry> entries) {
     // A buffer that doubles would take up to three times the size of a large record.
-    int bytes = 256;
+    RecordWriter writer = new RecordWriter(256 + usualBytes(entries));
+    writer.writeByte(RecordFormat.VERSION).writeNumber(number).writeNumber(preparedAtMillis);
+    write(entries, writer);
+    return new LockRecord(number, preparedAtMillis, entries, writer.toArray());
+  }
+
+  @Override
+  public byte[] bytes() {
+    return encoded != null ? encoded : of(number, preparedAtMillis, entries).bytes();
+  }
+
+  static int usualBytes(List<Entry> entries) {
+    int bytes = 0;
     for (Entry entry : entries) {
       bytes += ENTRY_BYTES + entry.key.size() + entry.note.size();
       bytes += entry.write instanceof PendingWrite.Value value ? value.record().bytes().length : 0;
     }
-    RecordWriter writer = new RecordWriter(bytes).writeByte(RecordFormat.VERSION);
-    writer.writeNumber(number).writeNumber(preparedAtMillis);
+    return bytes;
+  }
+
+  static void write(List<Entry> entries, RecordWriter writer) {
     for (Entry entry : entries) {
       writer.writeNumber(entry.key.size()).writeBytes(entry.key).writeNumber(entry.expiresAtMillis);
       if (!entry.note.isEmpty()) {
@@ -76,7 +93,6 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
         case PendingWrite.Removal _ -> writer.writeByte(REMOVAL);
       }
     }
-    return new LockRecord(number, preparedAtMillis, entries, writer.toArray());
   }
 
   public static LockRecord parse(byte[] bytes) {
@@ -85,14 +101,18 @@ public record LockRecord(long number, long preparedAtMillis, List<Entry> entries
     long preparedAtMillis = reader.readNumber();
     List<Entry> entries = new ArrayList<>();
     while (!reader.atEnd()) {
-      ByteString key = ByteString.copyFrom(reader.readBytes());
-      long expiresAtMillis = reader.readNumber();
-      int kind = reader.readByte();
-      ByteString note = kind == NOTE ? ByteString.copyFrom(reader.readBytes()) : ByteString.EMPTY;
-      PendingWrite write = readWrite(kind == NOTE ? reader.readByte() : kind, reader);
-      entries.add(new Entry(key, expiresAtMillis, write, note));
+      entries.add(readEntry(reader));
     }
     return new LockRecord(number, preparedAtMillis, entries, bytes);
+  }
+
+  static Entry readEntry(RecordReader reader) {
+    ByteString key = UnsafeByteOperations.unsafeWrap(reader.readBytes());
+    long expiresAtMillis = reader.readNumber();
+    int kind = reader.readByte();
+    ByteString note = kind == NOTE ? ByteString.copyFrom(reader.readBytes()) : ByteString.EMPTY;
+    PendingWrite write = readWrite(kind == NOTE ? reader.readByte() : kind, reader);
+    return new Entry(key, expiresAtMillis, write, note);
   }
 
   private static PendingWrite readWrite(int kind, RecordReader reader) {

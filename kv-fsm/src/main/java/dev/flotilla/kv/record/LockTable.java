@@ -1,6 +1,7 @@
 package dev.flotilla.kv.record;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.RangeOrder;
 import dev.flotilla.kv.engine.HashedKey;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.BitSet;
 import java.util.Collection;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.LinkedHashMap;
@@ -21,6 +23,7 @@ import java.util.NavigableMap;
 import java.util.NavigableSet;
 import java.util.Objects;
 import java.util.OptionalLong;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
@@ -40,6 +43,9 @@ public final class LockTable {
       Comparator.comparing(KeyLock::key, RangeOrder.BYTES)
           .thenComparingLong(lock -> lock.lock().getNumber());
 
+  private static final Comparator<KeyLock> BY_SLOT =
+      Comparator.comparingInt(lock -> lock.lock().getSlot());
+
   private static final Comparator<Locks> BY_AGE = Comparator.comparingLong(Locks::preparedAtMillis);
 
   /**
@@ -55,6 +61,26 @@ public final class LockTable {
     }
   }
 
+  /**
+   * The in-memory form of a {@link PreparedRecord}, whose locks are in the order of their slots.
+   */
+  public record Prepared(Attempt attempt, long preparedAtMillis, List<KeyLock> locks) {
+    private Locks asLocks(KeyLock lock) {
+      return new Locks(
+          KeyCodec.locks(lock.lock().getSlot(), attempt), lock.lock(), preparedAtMillis);
+    }
+
+    private @Nullable Locks find(int slot) {
+      KeyLock sought = bound(ByteString.EMPTY, SlotLock.newBuilder().setSlot(slot).build());
+      int at = Collections.binarySearch(locks, sought, BY_SLOT);
+      return at < 0 ? null : asLocks(locks.get(at));
+    }
+  }
+
+  /** By record key and oldest first. */
+  private final SequencedMap<HashedKey, Prepared> prepared = new LinkedHashMap<>();
+
+  /** The slots that store a lock record or a header of their own. */
   private final BitSet lockedSlots = new BitSet();
 
   /** The number of a locked slot's {@link Locks} beyond the first, if there are any. */
@@ -77,9 +103,12 @@ public final class LockTable {
 
   private int lockedKeys;
 
-  // By record key and oldest first, except that a migrating slot brings its old locks to the end.
-  private final Map<HashedKey, Locks> ordinary = new LinkedHashMap<>();
-  private final Map<HashedKey, Locks> headers = new LinkedHashMap<>();
+  // By record key, and oldest first while isByAge is set.
+  private final SequencedMap<HashedKey, Locks> ordinary = new LinkedHashMap<>();
+  private final SequencedMap<HashedKey, Locks> headers = new LinkedHashMap<>();
+
+  /** Whether no load, migration or split has put an old lock behind a younger one. */
+  private boolean isByAge = true;
 
   /** The result of {@link #locks}, or null after a change. */
   private @Nullable NavigableMap<byte[], Locks> sorted;
@@ -127,6 +156,7 @@ public final class LockTable {
     ordered = null;
     lockedKeys = 0;
     furtherLocks.clear();
+    prepared.clear();
     ordinary.clear();
     headers.clear();
     sorted = null;
@@ -144,11 +174,50 @@ public final class LockTable {
       RecordKind kind = RecordKind.of(key);
       kind.updateLockTable(key, null, kind.parse(stored), this);
     }
-    for (Map<HashedKey, Locks> table : List.of(ordinary, headers)) {
-      List<Locks> all = table.values().stream().sorted(BY_AGE).toList();
-      table.clear();
-      all.forEach(each -> table.put(new HashedKey(each.recordKey), each));
+    state.scanWithinPrefix(
+        RecordKeys.allocateWithPrefix(KeyCodec.PREPARED, 0),
+        (key, value) -> {
+          addPrepared(key, PreparedRecord.parse(value));
+          return true;
+        });
+    prepared.values().stream()
+        .sorted(Comparator.comparingLong(Prepared::preparedAtMillis))
+        .toList()
+        .forEach(each -> prepared.putLast(new HashedKey(KeyCodec.prepared(each.attempt)), each));
+  }
+
+  void addPrepared(byte[] recordKey, PreparedRecord record) {
+    Attempt attempt = KeyCodec.attemptOf(recordKey);
+    List<KeyLock> added = new ArrayList<>(record.bySlot().size());
+    record
+        .bySlot()
+        .forEach((slot, locks) -> {
+          SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(locks.number()).build();
+          for (LockRecord.Entry entry : locks.entries()) {
+            added.add(add(entry, attempt, lock));
+          }
+        });
+    prepared.put(new HashedKey(recordKey), new Prepared(attempt, record.preparedAtMillis(), added));
+    sorted = null;
+  }
+
+  /** Returns false if there is no such record. */
+  boolean removePrepared(byte[] recordKey) {
+    Prepared old = prepared.remove(new HashedKey(recordKey));
+    if (old != null) {
+      old.locks.forEach(lock -> remove(lock.key(), lock.lock()));
+      sorted = null;
     }
+    return old != null;
+  }
+
+  public boolean hasPrepared(Attempt attempt) {
+    return prepared.containsKey(new HashedKey(KeyCodec.prepared(attempt)));
+  }
+
+  /** Returns a copy of the list of all {@link PreparedRecord}s, oldest first. */
+  public List<Prepared> prepared() {
+    return List.copyOf(prepared.values());
   }
 
   void replaceLocks(byte[] recordKey, @Nullable LockRecord before, @Nullable LockRecord after) {
@@ -156,17 +225,13 @@ public final class LockTable {
       Locks old = Objects.requireNonNull(unlist(recordKey));
       for (LockRecord.Entry entry : before.entries()) {
         remove(entry.key(), old.lock);
-        keyBytes -= entry.key().size();
       }
     }
     if (after != null) {
       SlotLock lock = list(recordKey, after.number(), after.preparedAtMillis());
       Attempt attempt = KeyCodec.attemptOf(recordKey);
       for (LockRecord.Entry entry : after.entries()) {
-        // The key of a command would keep all of it in memory, with its values.
-        ByteString key = ByteString.copyFrom(entry.key().asReadOnlyByteBuffer());
-        add(new KeyLock(key, attempt, lock, entry.writes(), entry.expiresAtMillis()));
-        keyBytes += entry.key().size();
+        var _ = add(entry, attempt, lock);
       }
     }
   }
@@ -212,29 +277,39 @@ public final class LockTable {
     int slot = KeyCodec.slotOf(recordKey);
     SlotLock lock = SlotLock.newBuilder().setSlot(slot).setNumber(number).build();
     Locks added = new Locks(recordKey, lock, sinceMillis);
-    if (tableOf(recordKey).put(new HashedKey(recordKey), added) == null && lockedSlots.get(slot)) {
-      furtherLocks.merge(slot, 1, Integer::sum);
+    Map.Entry<HashedKey, Locks> last = tableOf(recordKey).lastEntry();
+    if (tableOf(recordKey).put(new HashedKey(recordKey), added) == null) {
+      isByAge &= last == null || last.getValue().preparedAtMillis <= sinceMillis;
+      if (lockedSlots.get(slot)) {
+        furtherLocks.merge(slot, 1, Integer::sum);
+      }
     }
     lockedSlots.set(slot);
     sorted = null;
     return lock;
   }
 
-  private Map<HashedKey, Locks> tableOf(byte[] recordKey) {
+  private SequencedMap<HashedKey, Locks> tableOf(byte[] recordKey) {
     return RecordKind.of(recordKey) == RecordKind.INTENT_HEADER ? headers : ordinary;
   }
 
-  private void add(KeyLock lock) {
+  private KeyLock add(LockRecord.Entry entry, Attempt attempt, SlotLock slotLock) {
+    // The key of a command would keep all of it in memory, with its values.
+    ByteString key = UnsafeByteOperations.unsafeWrap(entry.key().toByteArray());
+    KeyLock lock = new KeyLock(key, attempt, slotLock, entry.writes(), entry.expiresAtMillis());
     lockedKeys++;
+    keyBytes += key.size();
     updateOrdered(set -> set.add(lock));
     keys.merge(
         lock.key(),
         List.of(lock),
         (held, added) -> Stream.concat(held.stream(), added.stream()).sorted(BY_KEY).toList());
+    return lock;
   }
 
   private void remove(ByteString key, SlotLock lock) {
     lockedKeys--;
+    keyBytes -= key.size();
     List<KeyLock> held = Objects.requireNonNull(keys.remove(key));
     int index = held.size() == 1 ? 0 : held.stream().map(KeyLock::lock).toList().indexOf(lock);
     updateOrdered(set -> set.remove(held.get(index)));
@@ -261,14 +336,18 @@ public final class LockTable {
     }
   }
 
-  /** Returns the key's lock, or null. In a slot without locks, this costs only a bit test. */
+  /** Returns the key's lock, or null. In a group without locks, this costs only a bit test. */
   public @Nullable KeyLock findLock(int slot, ByteString key) {
     KeyLock lock = findLockExceptRanges(slot, key);
     return lock != null ? lock : ranges.findLock(slot, key);
   }
 
+  private boolean mayHaveLocks(int slot) {
+    return lockedSlots.get(slot) || !prepared.isEmpty();
+  }
+
   public @Nullable KeyLock findLockExceptRanges(int slot, ByteString key) {
-    if (!lockedSlots.get(slot)) {
+    if (!mayHaveLocks(slot)) {
       return flushes.findLock(key);
     }
     List<KeyLock> held = keys.get(key);
@@ -310,7 +389,7 @@ public final class LockTable {
   /** Returns when the attempt of a lock or an intent locked that slot, or empty if it has left. */
   public OptionalLong takenAtMillis(KeyLock lock) {
     int slot = lock.lock().getSlot();
-    Locks held = find(KeyCodec.locks(slot, lock.attempt()));
+    Locks held = findOrdinary(slot, lock.attempt());
     held = held != null ? held : find(KeyCodec.intentHeader(slot, lock.attempt()));
     return held == null ? OptionalLong.empty() : OptionalLong.of(held.preparedAtMillis());
   }
@@ -322,7 +401,7 @@ public final class LockTable {
   /** Returns whether a lock keeps the key from expiring. */
   boolean suspendsExpiry(byte[] dataKey) {
     int slot = KeyCodec.slotOf(dataKey);
-    return lockedSlots.get(slot)
+    return mayHaveLocks(slot)
         && (hasOrdinaryLock(KeyCodec.userKey(dataKey))
             || intents.suspendsExpiry(slot, KeyCodec.userKey(dataKey)));
   }
@@ -333,7 +412,7 @@ public final class LockTable {
     if (held == null) {
       return lockedSlots.get(slot) && intents.suspendsExpiry(slot, key);
     }
-    Locks locks = Objects.requireNonNull(find(KeyCodec.locks(slot, held.getFirst().attempt())));
+    Locks locks = Objects.requireNonNull(findOrdinary(slot, held.getFirst().attempt()));
     return held.getFirst().writes() && !held.getFirst().isPastExpiry(locks.preparedAtMillis());
   }
 
@@ -344,26 +423,39 @@ public final class LockTable {
       keys.values().forEach(ordered::addAll);
     }
     orderedUpdatesLeft = lockedKeys;
-    return ordered.tailSet(lowerBound(key), true);
+    return ordered.tailSet(bound(key, SlotLock.getDefaultInstance()), true);
   }
 
-  private static KeyLock lowerBound(ByteString key) {
-    return new KeyLock(
-        key, Attempt.getDefaultInstance(), SlotLock.getDefaultInstance(), /* writes= */ false, 0);
+  private static KeyLock bound(ByteString key, SlotLock lock) {
+    return new KeyLock(key, Attempt.getDefaultInstance(), lock, /* writes= */ false, 0);
   }
 
+  /** Returns an ordinary transaction's locks in a slot, whichever record stores them, or null. */
+  public @Nullable Locks findOrdinary(int slot, Attempt attempt) {
+    Prepared inOne = prepared.get(new HashedKey(KeyCodec.prepared(attempt)));
+    Locks found = inOne == null ? null : inOne.find(slot);
+    return found != null ? found : find(KeyCodec.locks(slot, attempt));
+  }
+
+  /** Returns the metadata of a record that a slot stores, or null. */
   public @Nullable Locks find(byte[] recordKey) {
     return lockedSlots.get(KeyCodec.slotOf(recordKey))
         ? tableOf(recordKey).get(new HashedKey(recordKey))
         : null;
   }
 
-  /** Returns a sorted copy of the lock records and headers, which the caller must not modify. */
+  /**
+   * Returns a sorted copy of the lock records and headers, which the caller must not modify. A
+   * {@link PreparedRecord} appears as the lock records that it stands for.
+   */
   public NavigableMap<byte[], Locks> locks() {
     if (sorted == null) {
       NavigableMap<byte[], Locks> all = new TreeMap<>(Arrays::compareUnsigned);
       Stream.concat(ordinary.values().stream(), headers.values().stream())
           .forEach(each -> all.put(each.recordKey, each));
+      for (Prepared inOne : prepared.values()) {
+        inOne.locks.stream().map(inOne::asLocks).forEach(each -> all.put(each.recordKey, each));
+      }
       sorted = all;
     }
     return sorted;
@@ -387,23 +479,35 @@ public final class LockTable {
     return keyBytes;
   }
 
-  /**
-   * Returns when the oldest lock in the given slots was taken, or 0 if there is none. A lock that
-   * has migrated here counts only once the locks that it found here have ended.
-   */
+  /** Returns when the oldest lock in the given slots was taken, or 0 if there is none. */
   public long oldestMillis(IntPredicate slots) {
-    long small = oldestOrdinaryMillis(slots);
-    long large = oldestMillis(headers.values(), slots);
-    return small == 0 || large == 0 ? small + large : Math.min(small, large);
+    return earlier(oldestOrdinaryMillis(slots), oldestMillis(headers, slots));
+  }
+
+  private static long earlier(long oneMillis, long otherMillis) {
+    return oneMillis == 0 || otherMillis == 0
+        ? oneMillis + otherMillis
+        : Math.min(oneMillis, otherMillis);
   }
 
   /** Like {@link #oldestMillis(IntPredicate)}, without large transactions. */
   public long oldestOrdinaryMillis(IntPredicate slots) {
-    return oldestMillis(ordinary.values(), slots);
+    // A prepared record has only slots that the group serves.
+    return earlier(
+        oldestMillis(ordinary, slots),
+        prepared.isEmpty() ? 0 : prepared.firstEntry().getValue().preparedAtMillis);
   }
 
-  private static long oldestMillis(Collection<Locks> oldestFirst, IntPredicate slots) {
-    for (Locks held : oldestFirst) {
+  private long oldestMillis(Map<HashedKey, Locks> table, IntPredicate slots) {
+    if (!isByAge) {
+      for (Map<HashedKey, Locks> unsorted : List.of(ordinary, headers)) {
+        List<Locks> all = unsorted.values().stream().sorted(BY_AGE).toList();
+        unsorted.clear();
+        all.forEach(each -> unsorted.put(new HashedKey(each.recordKey), each));
+      }
+      isByAge = true;
+    }
+    for (Locks held : table.values()) {
       if (slots.test(held.lock.getSlot())) {
         return held.preparedAtMillis;
       }

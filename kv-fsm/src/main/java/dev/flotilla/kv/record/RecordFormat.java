@@ -33,6 +33,8 @@ import dev.flotilla.kv.state.StateDigest;
  * slot(2) 0x41                                   fence           ballot restoreRevision
  * slot(2) 0x50 partsId number(8)                 part            content…
  * slot(2) 0x51 partsId                           garbage         dueAt nextPart(8)
+ * 0xFFF9  0x30 attempt                           prepared        preparedAt
+ *                                                                { slot number count { length key  expiresAt  write }* }*
  * 0xFFFA  escaped key 0x00 0x00 attempt          pending key     empty
  * 0xFFFB  key of a lock, decision or tombstone   txn index       empty
  * 0xFFFC  key of a record                        deferred expiry millis(8)
@@ -100,20 +102,23 @@ import dev.flotilla.kv.state.StateDigest;
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
  * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones, and level 9
- * range locks, {@linkplain MarkTable marks} and {@linkplain PagedStrings paged strings}.
+ * range locks, {@linkplain MarkTable marks}, {@linkplain PagedStrings paged strings} and {@linkplain
+ * PreparedRecord prepared records}.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry
  * index, the ordered key index and the transaction index are derived from the slots' records, and
  * the receiving group rebuilds them. A migration therefore transfers exactly the records that
- * {@link StateDigest} covers for each slot.
+ * {@link StateDigest} covers for each slot. A prepared record holds locks of many slots, so it is
+ * split into their lock records before one of them migrates.
  *
  * <p><b>Revisions.</b> slotRev counts the effective writes to a slot, and a key's revision is
  * slotRev at its last write. A new time to live counts as a write to the slot but leaves the key's
  * revision unchanged; {@code changes} is the distance from the revision to the last change of
  * either kind. A transaction step increments slotRev once if it changes a key, a lock, a decision
  * or the fence, so the keys that it writes in one slot share a revision. Revisions are independent
- * of the Raft index, and stay comparable when the slot migrates.
+ * of the Raft index, and stay comparable when the slot migrates. A slot's revision is the higher of
+ * the stored slotRev and its lock numbers in prepared records.
  */
 public final class RecordFormat {
   public static final int VERSION = 2;

@@ -6,7 +6,9 @@ import dev.flotilla.kv.state.RecordHash;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.kv.v1.Attempt;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.function.BiConsumer;
 import java.util.function.Function;
@@ -116,6 +118,27 @@ public final class RecordStore {
     return locks.find(key) != null
         ? LockRecord.parse(Objects.requireNonNull(state.get(key)))
         : null;
+  }
+
+  /** Stores the locks of an attempt that has no such record yet. */
+  public void putPrepared(Attempt attempt, PreparedRecord record) {
+    byte[] key = KeyCodec.prepared(attempt);
+    locks.addPrepared(key, record);
+    for (LockRecord inSlot : record.bySlot().values()) {
+      RecordKind.LOCKS.reportChangedKeys(key, inSlot, changes);
+    }
+    state.replaceShortLived(key, null, record.encode());
+  }
+
+  /** Deletes an attempt's {@link PreparedRecord}, if it has one, and returns its locks by slot. */
+  public Map<Integer, LockRecord> takePrepared(Attempt attempt) {
+    byte[] key = KeyCodec.prepared(attempt);
+    if (!locks.removePrepared(key)) {
+      return new LinkedHashMap<>();
+    }
+    byte[] stored = Objects.requireNonNull(state.get(key));
+    state.replaceShortLived(key, RecordHash.of(stored), null);
+    return PreparedRecord.parse(stored).bySlot();
   }
 
   public FenceRecord fence(int slot) {

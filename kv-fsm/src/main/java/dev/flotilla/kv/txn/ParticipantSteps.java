@@ -5,6 +5,7 @@ import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.LockRecord;
 import dev.flotilla.kv.record.LockTable;
+import dev.flotilla.kv.record.PreparedRecord;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -15,8 +16,11 @@ import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import java.util.ArrayList;
 import java.util.BitSet;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Executes a participant's steps of two-phase commit. Prepare evaluates this group's part of the
@@ -28,7 +32,8 @@ public final class ParticipantSteps {
   /** Bounds the memory of the lock table when keys are long. */
   private static final long MAX_LOCKED_KEY_BYTES = 16 << 20;
 
-  private record HeldLocks(byte[] key, LockRecord locks, boolean commits) {}
+  /** The key is null if the locks come from a {@link PreparedRecord}, which is deleted by now. */
+  private record HeldLocks(int slot, byte @Nullable [] key, LockRecord locks, boolean commits) {}
 
   private final TxnGroup group;
   private final RecordStore records;
@@ -63,25 +68,31 @@ public final class ParticipantSteps {
       return evaluated;
     }
     group.reservations().release(prepare.getClaim());
-    return lock(prepare.getAttempt(), subTxn.locks(), evaluated);
+    return lock(prepare, subTxn.locks(), evaluated);
   }
 
-  /** Stores one lock record per slot for an attempt (one try at committing the transaction). */
+  /** Stores the locks of an attempt (one try at committing the transaction). */
   private CommandResult lock(
-      Attempt attempt, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
+      Prepare prepare, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
+    Attempt attempt = prepare.getAttempt();
     for (int slot : bySlot.keySet()) {
-      if (records.locks().find(KeyCodec.locks(slot, attempt)) != null) {
+      if (records.locks().findOrdinary(slot, attempt) != null) {
         return StepChecks.invalid("this attempt has locked other keys of the slot " + slot);
       }
     }
     CommandResult.Builder result = evaluated.toBuilder();
+    Map<Integer, LockRecord> locks = LinkedHashMap.newLinkedHashMap(bySlot.size());
     bySlot.forEach((slot, entries) -> {
-      group.raiseRevision(slot);
-      long number = group.revision(slot);
-      records.replace(
-          KeyCodec.locks(slot, attempt), null, LockRecord.of(number, group.clockMillis(), entries));
+      long number = group.takeLockNumber(slot);
+      locks.put(slot, new LockRecord(number, group.clockMillis(), entries, null));
       result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(number));
     });
+    // After a move, two Prepares of one attempt may reach the same group.
+    if (prepare.getOneRecord() && !records.locks().hasPrepared(attempt)) {
+      records.putPrepared(attempt, new PreparedRecord(group.clockMillis(), locks));
+    } else {
+      group.storeInSlots(attempt, locks);
+    }
     return result.build();
   }
 
@@ -98,16 +109,21 @@ public final class ParticipantSteps {
     List<HeldLocks> held = new ArrayList<>();
     long heldBytes = 0;
     BitSet slots = new BitSet();
+    Map<Integer, LockRecord> prepared = records.takePrepared(resolve.getAttempt());
     for (SlotLock listed : resolve.getLocksList()) {
       int slot = listed.getSlot();
-      byte[] key = KeyCodec.locks(slot, resolve.getAttempt());
-      LockRecord locks = slots.get(slot) ? null : records.lockRecord(key);
+      LockRecord locks = prepared.remove(slot);
+      byte[] key = null;
+      if (locks == null && !slots.get(slot)) {
+        key = KeyCodec.locks(slot, resolve.getAttempt());
+        locks = records.lockRecord(key);
+      }
       slots.set(slot);
       if (locks != null) {
         // A lock taken by a delayed duplicate of the Prepare has another number, and is dropped.
         boolean commits = listed.getNumber() == locks.number();
-        held.add(new HeldLocks(key, locks, commits));
-        heldBytes += locks.bytes().length;
+        held.add(new HeldLocks(slot, key, locks, commits));
+        heldBytes += key == null ? 0 : locks.bytes().length;
       }
       if (heldBytes >= ReplicatedState.STEP_BYTES) {
         resolveAll(held);
@@ -116,19 +132,28 @@ public final class ParticipantSteps {
       }
     }
     resolveAll(held);
+    // The slots that this step does not list stay locked.
+    group.storeInSlots(resolve.getAttempt(), prepared);
     return CommandResult.newBuilder().setStatus(Status.STATUS_OK).build();
   }
 
   private void resolveAll(List<HeldLocks> held) {
     List<byte[]> recordKeys = new ArrayList<>();
     for (HeldLocks each : held) {
-      int slot = KeyCodec.slotOf(each.key);
-      each.locks.entries().forEach(entry -> recordKeys.add(KeyCodec.dataKey(slot, entry.key())));
+      for (LockRecord.Entry entry : each.locks.entries()) {
+        recordKeys.add(KeyCodec.dataKey(each.slot, entry.key()));
+      }
     }
     records.preload(recordKeys);
+    Iterator<byte[]> recordKey = recordKeys.iterator();
     for (HeldLocks each : held) {
-      resolveLocks(each.key, each.locks, each.commits);
-      group.raiseRevision(KeyCodec.slotOf(each.key));
+      if (each.key != null) {
+        records.replace(each.key, each.locks, null);
+      }
+      for (LockRecord.Entry entry : each.locks.entries()) {
+        resolveKey(recordKey.next(), each.locks, entry, each.commits);
+      }
+      group.raiseRevision(each.slot);
     }
   }
 

@@ -5,8 +5,11 @@ import dev.flotilla.kv.operation.KeyState;
 import dev.flotilla.kv.operation.KeyWrite;
 import dev.flotilla.kv.quota.QuotaLedger;
 import dev.flotilla.kv.record.DataRecord;
+import dev.flotilla.kv.record.LockRecord;
+import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /** What transaction steps need from a group's state machine, apart from record storage. */
@@ -23,6 +26,15 @@ public interface TxnGroup {
   long revision(int slot);
 
   void raiseRevision(int slot);
+
+  /**
+   * Raises the slot's revision without storing it, and returns it. The caller must store it in a
+   * {@link dev.flotilla.kv.record.PreparedRecord}.
+   */
+  long takeLockNumber(int slot);
+
+  /** Stores an attempt's locks, and the revision, in each of their slots. */
+  void storeInSlots(Attempt attempt, Map<Integer, LockRecord> bySlot);
 
   void countRequest(int slot);
 

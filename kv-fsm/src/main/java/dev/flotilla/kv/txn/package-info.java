@@ -15,7 +15,8 @@
  * <ol>
  *   <li><b>Prepare</b> goes to every group except the primary's. It evaluates that group's
  *       operations, locks all their keys, and stores the writes in the locks. The locks in one slot
- *       have a <i>lock number</i>, which is a new revision of that slot.
+ *       have a <i>lock number</i>, which is a new revision of that slot. From level 9 on, one
+ *       {@link dev.flotilla.kv.record.PreparedRecord} stores the locks and numbers of all slots.
  *   <li><b>Commit</b> goes to the primary. It returns the session's response if there is one.
  *       Otherwise it executes the operations of the primary's group, and stores the response and a
  *       <i>decision</i> that lists the lock numbers. This is the commit point. A transaction within
@@ -55,7 +56,9 @@
  *   <li><b>The coordinator fails.</b> The resolver lists old locks and decisions, and finishes
  *       them. The locks remain while the primary's group has no majority.
  *   <li><b>A slot migrates.</b> Locks, decisions and fences are records of their slot, and migrate
- *       with it. A slot rejects every step while its ownership is being transferred.
+ *       with it. The freeze first splits the prepared records that have locks in its slots, and so
+ *       does a Resolve that lists only some slots of one. A slot rejects every step while its
+ *       ownership is being transferred.
  *   <li><b>The disk is full.</b> Resolve, Forget and Abort are still accepted.
  *   <li><b>The cluster is restored.</b> The restore resolves all locks by the decisions that had
  *       been stored at the restored point in time. A coordinator may outlive the restore, and try

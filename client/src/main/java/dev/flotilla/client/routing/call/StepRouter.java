@@ -53,6 +53,11 @@ public final class StepRouter {
     return router.slots();
   }
 
+  /** Returns the cluster's feature level as far as it is known. */
+  public int level() {
+    return router.layout().level();
+  }
+
   /** Returns the newest known term of a group, or 0 if none is known. */
   public long term(int group) {
     return router.leaders.term(group);

@@ -119,7 +119,7 @@ public final class Replay implements AutoCloseable {
       departed = workspace.newEngine("departed/" + group);
     }
     KvCopy copy = new KvCopy(engine);
-    copy.copySlotsTo(copy.frozenSlots(), departed);
+    copy.copyFrozenSlotsTo(departed);
     departedSlots.or(copy.frozenSlots());
   }
 

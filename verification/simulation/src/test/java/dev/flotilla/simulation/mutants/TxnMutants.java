@@ -29,6 +29,8 @@ import java.util.stream.Stream;
  *       absent_key_uses_slot_revision}: A snapshot notices every change between its two rounds.
  *   <li>{@code frozen_slot_refuses_steps}, {@code locks_move}, {@code decisions_move}, {@code
  *       fence_moves}: A move takes along all that steps have stored.
+ *   <li>{@code one_record_stands_for_slots}: A Prepare's one record counts wherever a lock record
+ *       and a revision in each of its slots would.
  *   <li>{@code restore_applies_decided_locks}, {@code restore_leaves_no_locks}, {@code
  *       commit_refuses_locks_below_floor}: A restore ends all transactions, and none from before it
  *       commits later.
@@ -38,7 +40,8 @@ final class TxnMutants {
   private TxnMutants() {}
 
   static List<Mutant> all() {
-    return Stream.of(ofSteps(), ofCoordinator(), ofReadsAndWrites(), ofMoves(), ofRestores())
+    return Stream.of(
+            ofSteps(), ofCoordinator(), ofReadsAndWrites(), ofMoves(), ofRestores(), ofOneRecord())
         .flatMap(List::stream)
         .toList();
   }
@@ -224,6 +227,26 @@ final class TxnMutants {
             .edit("KvRestore", "records.replace(key, decision, null)", "{}"),
         cuts("commit-below-floor", "commit_refuses_locks_below_floor", "old locks still commit")
             .edit("PrimarySteps", "lock.getNumber() <= fence.restoreRevision()", "false"));
+  }
+
+  private static List<Mutant> ofOneRecord() {
+    String rule = "one_record_stands_for_slots";
+    return List.of(
+        moves("prepared-stays-behind", rule, "a slot moves without its locks")
+            .edit("MoveExecutor", "state.splitPrepared(slots::get);", ""),
+        moves("prepared-number-stays-behind", rule, "a slot moves with an old revision")
+            .edit("KvState", "storeRevision(slot); Objects", "Objects"),
+        late("prepared-not-loaded", rule, "a restart forgets locks")
+            .edit("LockTable", "addPrepared(key, PreparedRecord.parse(value));", ""),
+        late("prepared-number-not-loaded", rule, "a restart lowers a slot's revision")
+            .edit("KvState", "locks.load(); loadUnstoredRevisions();", "locks.load();"),
+        moves("prepared-rest-dropped", rule, "a Resolve drops the locks of other slots")
+            .edit("ParticipantSteps", "group.storeInSlots(resolve.getAttempt(), prepared);", ""),
+        cuts("prepared-not-restored", rule, "a restore copies only the slots' own records")
+            .edit("KvCopy", "if (slots.get(slot)) {", "if (slot < 0) {"),
+        Mutant.of("prepared-is-no-change", rule, "caches keep serving locked keys")
+            .in(Focus.CACHED_LOCKS)
+            .edit("RecordStore", "RecordKind.LOCKS.reportChangedKeys(key, inSlot, changes);", ""));
   }
 
   private static Mutant busy(String name, String rule, String what) {
