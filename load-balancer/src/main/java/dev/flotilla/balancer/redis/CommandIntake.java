@@ -3,6 +3,7 @@ package dev.flotilla.balancer.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.RequestKind;
+import dev.flotilla.redis.batch.CommitSizing;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.command.SessionAction;
@@ -33,8 +34,11 @@ final class CommandIntake {
   // The limit on a connection's unanswered commands (its window) grows with each small reply, and
   // shrinks with a large one.
   private static final int INITIAL_WINDOW = 16;
-  private static final int MAX_WINDOW = 512;
+  private static final int MAX_WINDOW = 2 * CommitSizing.BULK_COMMANDS;
   static final int WINDOW_BYTES = 4 << 20;
+
+  /** Reads gain nothing from a longer window, and their replies may all be large. */
+  private static final int MAX_WINDOW_AFTER_READ = 512;
 
   /** The maximum wait for memory, even while other connections make progress. */
   private static final long MAX_MEMORY_WAIT_NANOS = TimeUnit.MINUTES.toNanos(5);
@@ -50,6 +54,7 @@ final class CommandIntake {
   private boolean awaitsCapacity;
   private boolean delayedPublish;
   private int window = INITIAL_WINDOW;
+  private boolean lastWrites;
   private long waitingSinceNanos;
 
   /** The time at which the wait began, or the connections ahead last made progress. */
@@ -140,7 +145,8 @@ final class CommandIntake {
    */
   private boolean maySubmitMore() {
     int unanswered = client.session.pendingCount();
-    return unanswered == 0 || (unanswered < window && client.identity.isAuthenticated());
+    int limit = lastWrites ? window : Math.min(window, MAX_WINDOW_AFTER_READ);
+    return unanswered == 0 || (unanswered < limit && client.identity.isAuthenticated());
   }
 
   /** Decodes or submits the next command. Returns false if the connection must wait. */
@@ -234,6 +240,7 @@ final class CommandIntake {
     ReceivedCommand received =
         new ReceivedCommand(client, command, decoded.arguments(), bytes, now);
     memory.queuedBytes += bytes;
+    lastWrites = command != null && command.writes;
     client.lastCommand = received.spec;
     client.lastActiveNanos = now;
     client.session.submit(received);

@@ -9,8 +9,11 @@ import java.util.concurrent.TimeUnit;
  * falls back when a long commit meets a lock, and then doubles periodically.
  */
 public final class CommitSizing {
-  /** The least limit, which is also that of three groups. */
+  /** The limit after a conflict. */
   public static final int MIN_COMMANDS = 256;
+
+  /** The limit of up to twelve groups. Longer commits over three groups were no faster. */
+  public static final int BULK_COMMANDS = 1_024;
 
   private static final long DOUBLING_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -34,7 +37,7 @@ public final class CommitSizing {
 
   /** Returns the limit of one batch. Thread-safe. */
   int maxCommands(int groups, long nowNanos) {
-    return Math.clamp((long) MIN_COMMANDS * groups / 3, MIN_COMMANDS, maxSharedOps(nowNanos));
+    return Math.min(Math.max(BULK_COMMANDS, MIN_COMMANDS * groups / 3), maxSharedOps(nowNanos));
   }
 
   /**

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.common.admission.Demand;
 import dev.flotilla.redis.batch.BatchContext;
+import dev.flotilla.redis.batch.CommitSizing;
 import dev.flotilla.redis.job.Assignment;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.waiting.Waiter;
@@ -210,13 +211,18 @@ final class Lane implements Assignment.JobQueue {
       boolean isBulk =
           job.source.hasLongPipeline
               || (!isSmallRequest(job) && Demand.isBulk(keys, bytes, jobs.size() + 1));
+      // The commands of a pipeline on one key cost few units, but still take the engine loop's
+      // time.
+      boolean fitsBulk =
+          Demand.unitsOf(keys, bytes) <= bulkUnits
+              && jobs.size() < Math.max(bulkUnits, CommitSizing.MIN_COMMANDS);
       // A job runs alone if it is long-running, or if a Raft group has rejected its previous batch
       // and the job at fault must be found.
       boolean fits =
           bytes <= MAX_ARGUMENT_BYTES
               && keys <= maxKeys
               && !job.runsAlone()
-              && (job.mayBlock() || !isBulk || Demand.unitsOf(keys, bytes) <= bulkUnits);
+              && (job.mayBlock() || !isBulk || fitsBulk);
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }

@@ -1,5 +1,6 @@
 package dev.flotilla.redis.session;
 
+import dev.flotilla.redis.batch.CommitSizing;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.CommandOutcome;
 import org.jspecify.annotations.Nullable;
@@ -12,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CommandQueue {
   /** Enough started commands to fill one batch while another is in flight. */
-  private static final int MAX_STARTED = 512;
+  private static final int MAX_STARTED = 2 * CommitSizing.BULK_COMMANDS;
 
   final PipelineState pipeline = new PipelineState();
 

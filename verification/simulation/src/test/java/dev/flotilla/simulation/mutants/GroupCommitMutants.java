@@ -78,6 +78,13 @@ final class GroupCommitMutants {
             .edit("CommitSizing", "MIN_COMMANDS << doublings", "MIN_COMMANDS"),
         of("commit-size-fixed", Focus.BATCHING_RULES, "more groups get smaller shares of a commit")
             .edit("CommitSizing", "MIN_COMMANDS * groups / 3", "MIN_COMMANDS"),
+        of(
+                "bulk-commit-short",
+                Focus.BATCHING_RULES,
+                "a bulk load over few groups takes many commits")
+            .edit("CommitSizing", "Math.max(BULK_COMMANDS,", "Math.max(MIN_COMMANDS,"),
+        of("hot-pipeline-unlimited", Focus.BATCHING_RULES, "a pipeline on one key holds up others")
+            .edit("Lane", "&& jobs.size() < Math.max(bulkUnits, CommitSizing.MIN_COMMANDS)", ""),
         scripted("shared-results-swapped", "a batch caches another key's revision")
             .edit("SharedCommit", "Collections.swap(results, 0, primaryOp);", ""),
         scripted("queued-timeouts-merged", "a write gets the longest timeout in the queue")

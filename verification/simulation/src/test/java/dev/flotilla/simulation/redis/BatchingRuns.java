@@ -5,6 +5,7 @@ import static dev.flotilla.simulation.redis.PausableCluster.multi;
 
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
@@ -35,7 +36,10 @@ public final class BatchingRuns {
           BatchingRuns::smallRequestsOnOneKeyAreNoBulkWork,
           BatchingRuns::aBatchThatWaitedDoesNotDelayTheNextStall,
           BatchingRuns::expireKeepsTheTypeOfAKeyThatWasNotRead,
-          BatchingRuns::pipelinesOverManyGroupsDoNotAllStartAtOnce);
+          BatchingRuns::pipelinesOverManyGroupsDoNotAllStartAtOnce,
+          BatchingRuns::oneConnectionFillsLongCommits,
+          BatchingRuns::commitsGrowWithTheGroups,
+          BatchingRuns::aPipelineOnOneKeyYieldsToSmallRequests);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -193,6 +197,34 @@ public final class BatchingRuns {
     cluster.pass(35);
     require(writes[0] > 1_000 && writes[0] < 5_000, writes[0] + " writes are in flight");
     var _ = cluster.awaitCommits();
+  }
+
+  private void oneConnectionFillsLongCommits() {
+    requireCommitsOfLoad(/* groups= */ 3, 2);
+  }
+
+  private void commitsGrowWithTheGroups() {
+    requireCommitsOfLoad(/* groups= */ 24, 1);
+  }
+
+  private static void requireCommitsOfLoad(int groups, int expected) {
+    PausableCluster loaded = new PausableCluster(PausableCluster.ONE_LOOP_SEED, groups);
+    loaded.pass(1_100);
+    loaded.send(IntStream.range(0, 2_048).mapToObj(i -> "SET load" + i + " 0").toList(), _ -> {});
+    int commits = loaded.awaitCommits();
+    require(
+        commits == expected, "a load over %d groups took %d commits".formatted(groups, commits));
+  }
+
+  private void aPipelineOnOneKeyYieldsToSmallRequests() {
+    cluster.pass(100);
+    sendMultis(2);
+    expectCommits(1, "for small requests");
+    cluster.send(Collections.nCopies(512, "INCR " + hotKey), _ -> {});
+    int[] writes = {0};
+    cluster.onCommand = (step, _) -> writes[0] += step.hasPut() || step.hasCommit() ? 1 : 0;
+    var _ = cluster.awaitCommits();
+    require(writes[0] == 2, writes[0] + " batches for a long pipeline on one key");
   }
 
   private void setAndExpireNeedNoRead() {
