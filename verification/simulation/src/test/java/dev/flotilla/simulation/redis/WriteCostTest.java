@@ -79,15 +79,15 @@ final class WriteCostTest {
           # load   | groups | connections |   peer | client | fsyncs | entries | written | stored
           SET      |      3 |           1 |   4.88 |    2.2 |    3.3 |     1.1 |    13.2 |   10.1
           SET      |      3 |          64 |  0.309 |  0.129 |  0.129 |  0.0649 |    7.03 |   6.87
-          PIPELINE |      3 |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     306 |    109
-          PIPELINE |      3 |          64 |  0.507 |  0.189 |  0.228 |  0.0902 |     279 |    104
-          PIPELINE |     12 |          64 |   1.32 |   1.76 |   0.43 |   0.503 |     341 |    104
+          PIPELINE |      3 |           1 |   22.7 |   11.2 |   12.5 |    5.34 |     152 |    109
+          PIPELINE |      3 |          64 |  0.507 |  0.189 |  0.228 |  0.0902 |     106 |    104
+          PIPELINE |     12 |          64 |   1.32 |   1.76 |   0.43 |   0.503 |     110 |    104
           INCR     |      3 |          64 |  0.258 |  0.207 |  0.116 |  0.0517 |    6.96 |   6.85
           HSET     |      3 |           1 |   4.95 |   3.23 |    3.3 |     1.1 |    13.2 |   10.1
           HSET     |      3 |          64 |  0.438 |  0.645 |  0.194 |   0.099 |    7.61 |   7.37
           HSET     |     12 |           1 |   6.02 |   5.81 |    3.3 |     1.1 |    13.2 |   10.5
-          MULTI    |      3 |           1 |   10.7 |   6.53 |   7.01 |    2.42 |    42.5 |   16.1
-          MULTI    |      3 |          64 |  0.757 |  0.722 |  0.383 |   0.151 |    25.6 |   13.5
+          MULTI    |      3 |           1 |   10.7 |   6.53 |   7.01 |    2.42 |    36.7 |   16.1
+          MULTI    |      3 |          64 |  0.757 |  0.722 |  0.383 |   0.151 |    14.6 |   13.5
           """)
   void writesToExistingKeysStayWithinTheirBounds(
       Load load, int groups, int connections, ArgumentsAccessor row) {
