@@ -102,8 +102,8 @@ import dev.flotilla.kv.state.StateDigest;
  * Locks, decisions, fences, collections, parts and garbage records require level 5, and quotas
  * level 6. Level 7 adds all quota flags but the first, intents and their headers, quota scans, the
  * usage under 0x10 and 0x11, and due keys. Level 8 adds flush locks and tombstones, and level 9
- * range locks, {@linkplain MarkTable marks}, {@linkplain PagedStrings paged strings} and {@linkplain
- * PreparedRecord prepared records}.
+ * range locks, {@linkplain MarkTable marks}, {@linkplain PagedStrings paged strings} and
+ * {@linkplain PreparedRecord prepared records}.
  *
  * <p><b>A slot is a range.</b> All records of a slot are in {@code [slot, slot + 1)}, so that a
  * slot can be migrated or dropped as one range. The slot table is not part of a slot. The expiry

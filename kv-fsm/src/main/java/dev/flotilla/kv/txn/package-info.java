@@ -28,6 +28,9 @@
  *       aborted ballot) to the attempt's ballot.
  * </ol>
  *
+ * <p>Balancers whose unconditional writes keep meeting each other's locks take turns in a {@link
+ * dev.flotilla.kv.txn.TurnQueue}. A turn changes none of these steps.
+ *
  * <h2>Why it is safe</h2>
  *
  * <ul>

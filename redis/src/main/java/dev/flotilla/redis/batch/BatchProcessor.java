@@ -420,6 +420,7 @@ public final class BatchProcessor {
 
   private void onCommit(BatchRun run, CommitPlan plan, KvAnswer answer) {
     isReadingKeys = false;
+    committer.onAnswered(batch, plan);
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());

@@ -32,6 +32,10 @@ public final class CommitSizing {
   private long usualNanosPerJob;
 
   CommitSizing(long nowNanos) {
+    forgetConflicts(nowNanos);
+  }
+
+  void forgetConflicts(long nowNanos) {
     lastConflictNanos = nowNanos - MAX_DOUBLINGS * DOUBLING_NANOS;
   }
 

@@ -16,10 +16,15 @@ import java.util.function.Consumer;
  * Sends the commits of all batches, and chooses the type of request for each. Single-key writes
  * join the router's queue, and small transactions are combined with others that arrive at about the
  * same time ({@link SharedCommit}). A batch that has reserved its keys always commits alone.
+ * Unconditional writes to several groups may have to wait for their balancer's turn ({@link
+ * CommitTurns}).
  */
 public final class Committer {
   /** So many writes in quick succession are no coincidence, even in pipelines on few keys. */
   private static final int MIN_HOT_REPEATS = 6;
+
+  /** A batch that meets locks so often faces holders that take no turns, and must wait for them. */
+  private static final int MAX_LOCKED_TURNS = 3;
 
   private final BatchContext context;
 
@@ -29,10 +34,12 @@ public final class Committer {
   private final GroupCommit<SharedCommit.Member> transactions;
 
   private final SharingPolicy sharing;
+  private final CommitTurns turns;
 
   public Committer(BatchContext context) {
     this.context = context;
     this.sharing = new SharingPolicy(context.router.liveness(), context.nanoTime());
+    this.turns = new CommitTurns(context, this::sendInTurn);
     this.sender = context.environment.loop().batchingExecutor();
     this.transactions =
         new GroupCommit<>(
@@ -45,7 +52,12 @@ public final class Committer {
         plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
             && plan.putHotKeyFirst(
                 key -> hotKeys.recordWrite(key, context.nanoTime()) >= MIN_HOT_REPEATS);
-    CallOptions options = new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
+    boolean hadMetLock = batch.metLock;
+    batch.lockedCommits += hadMetLock ? 1 : 0;
+    boolean mayTakeTurn = isUnconditional(plan) && batch.lockedCommits < MAX_LOCKED_TURNS;
+    batch.metLock = false;
+    batch.takesTurn = false;
+    batch.reliesOnTurns = mayTakeTurn && turns.preventConflicts();
     // A batch's commit also releases its reservations, which a combined commit cannot do.
     if (!batch.reservesKeys() && !batch.anyJob(Job::mayBlock)) {
       // A MULTI or blocking pop keeps waiting until its commit's outcome is known, which only a
@@ -54,16 +66,63 @@ public final class Committer {
       if (write != null && !mayBeReserved(CommandOperation.of(write).key(write))) {
         return context
             .router
-            .executeCombined(new KvRequest.Write(write), options, sender)
+            .executeCombined(new KvRequest.Write(write), optionsOf(batch), sender)
             .thenApply(Committer::toTransactionAnswer);
       }
-      if (isFirst && maySharePlan(plan)) {
+      boolean wantsTurn = mayTakeTurn && turns.areTaken();
+      batch.mayShare = (isFirst || (wantsTurn && hadMetLock)) && maySharePlan(plan);
+      if (wantsTurn) {
+        SharedCommit.Member member = SharedCommit.Member.of(context, batch, plan, hasHotKey);
+        // A commit within one group takes no locks.
+        batch.takesTurn = member.groups().cardinality() > 1;
+        if (batch.takesTurn) {
+          batch.onAwaitingTurn(CommitTurns.MAX_TURN_NANOS);
+          turns.add(member);
+          return member.answer();
+        }
+      }
+      if (batch.mayShare) {
         SharedCommit.Member member = SharedCommit.Member.of(context, batch, plan, hasHotKey);
         transactions.add(member, member.answer(), sender);
         return member.answer();
       }
     }
-    return context.router.execute(plan.transaction(batch.reservations.owner), options);
+    return context.router.execute(plan.transaction(batch.reservations.owner), optionsOf(batch));
+  }
+
+  /** Must be called on the engine loop when a commit has been answered. */
+  void onAnswered(JobBatch batch, CommitPlan plan) {
+    if (isUnconditional(plan)) {
+      turns.recordCommit(plan.ops().size(), batch.metLock, batch.takesTurn);
+    }
+    batch.reliesOnTurns = false; // The next attempt's reads wait for locks as always.
+  }
+
+  private static boolean isUnconditional(CommitPlan plan) {
+    return plan.writes() && !plan.validates() && plan.ops().size() > 1;
+  }
+
+  private static CallOptions optionsOf(JobBatch batch) {
+    return new CallOptions(batch.deadline.commitTimeoutNanos(), null, batch);
+  }
+
+  private void sendInTurn(List<SharedCommit.Member> members) {
+    // Short commits go first, because their wait for Prepares is limited.
+    sendTransactions(members.stream().filter(member -> member.batch().mayShare).toList());
+    for (SharedCommit.Member member : members) {
+      JobBatch batch = member.batch();
+      if (!batch.mayShare) {
+        var _ =
+            CompletableFuture.completedFuture(
+                    KvRequest.Txn.ordered(member.ops(), batch.reservations.owner))
+                .thenCompose(request -> context.router.execute(request, optionsOf(batch)))
+                .thenAccept(member.answer()::complete)
+                .exceptionally(unexpected -> {
+                  SharedCommit.fail(List.of(member), unexpected);
+                  return null;
+                });
+      }
+    }
   }
 
   /**

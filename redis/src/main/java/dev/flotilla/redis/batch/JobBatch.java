@@ -40,6 +40,21 @@ public abstract class JobBatch implements RetryPolicy {
   /** Whether the latest commit is shared with batches that need other groups. */
   protected volatile boolean sharesCommit;
 
+  /** Whether a lock has rejected a step since the latest commit began. */
+  volatile boolean metLock;
+
+  /** The earlier commits that have met a lock. */
+  int lockedCommits;
+
+  /** Whether the latest commit waits for a {@linkplain CommitTurns turn}, or has had one. */
+  boolean takesTurn;
+
+  /** Whether a lock that the latest commit meets leads to a turn, not to a shorter retry. */
+  volatile boolean reliesOnTurns;
+
+  /** Whether the latest commit may share a transaction with those of other batches. */
+  boolean mayShare;
+
   protected JobBatch(BatchContext context, BatchDeadline deadline) {
     this.context = context;
     this.deadline = deadline;
@@ -50,6 +65,19 @@ public abstract class JobBatch implements RetryPolicy {
   protected final void releaseMemoryAndReservations() {
     memory.release();
     reservations.release();
+  }
+
+  /** Records that a lock has rejected a step. Thread-safe. */
+  protected final void recordLock() {
+    metLock = true;
+    if (!reliesOnTurns) {
+      context.commitSizing.recordConflict(jobs().size(), context.nanoTime());
+    }
+  }
+
+  /** Returns whether the commit has met a lock, and gives up in order to wait for a turn. */
+  protected final boolean yieldsToTurns() {
+    return metLock && reliesOnTurns;
   }
 
   /** Ends the attempt's wait for records or Prepares. A Commit that has been sent goes on. */
@@ -138,6 +166,9 @@ public abstract class JobBatch implements RetryPolicy {
   protected abstract boolean addWaiters(Collection<Waiter> waiters);
 
   protected abstract List<Job> jobs();
+
+  /** Reports how long the commit may wait or has waited for a turn, which is no stall. */
+  protected abstract void onAwaitingTurn(long nanos);
 
   protected abstract boolean anyJob(Predicate<Job> test);
 

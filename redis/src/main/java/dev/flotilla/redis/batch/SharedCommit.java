@@ -156,7 +156,10 @@ final class SharedCommit implements RetryPolicy {
 
   private void sendTransaction(BatchContext context, int primaryGroup) {
     failsFast = members.size() > 1;
-    delaysResolve = policy.delaysResolve(members.size(), ops, context.nanoTime());
+    // The next balancer's turn begins with the answer.
+    delaysResolve =
+        !members.getFirst().batch.takesTurn
+            && policy.delaysResolve(members.size(), ops, context.nanoTime());
     if (!members.stream().allMatch(each -> each.groups.equals(groups))) {
       long queuedNanos = context.nanoTime() - members.getFirst().createdNanos;
       prepareTimeoutNanos = policy.prepareTimeoutNanos(groups, queuedNanos);
@@ -177,7 +180,9 @@ final class SharedCommit implements RetryPolicy {
               if (failsFast) {
                 policy.recordOutcome(answer, context.nanoTime());
               }
-              if (answer instanceof Failed failed && failed.code() == FailureCode.KEY_LOCKED) {
+              if (answer instanceof Failed failed
+                  && failed.code() == FailureCode.KEY_LOCKED
+                  && !members.stream().allMatch(member -> member.batch.reliesOnTurns)) {
                 context.commitSizing.recordConflict(ops.size(), context.nanoTime());
               }
               completeMembers(unswap(answer));

@@ -53,6 +53,9 @@ final class LaneBatch extends JobBatch {
   /** How much later the batch stalls because of contention: see {@link CommitSizing#turnNanos}. */
   private volatile long turnNanos;
 
+  /** How much later the batch stalls because its commit waits for its balancer's turn. */
+  private long queuedTurnNanos;
+
   /** The batch's age when a lock first rejected it. */
   private volatile long firstStepNanos;
 
@@ -141,6 +144,11 @@ final class LaneBatch extends JobBatch {
   @Override
   protected void recordConflict(long nowNanos) {
     lane().recordConflict(nowNanos);
+  }
+
+  @Override
+  protected void onAwaitingTurn(long nanos) {
+    queuedTurnNanos = nanos;
   }
 
   @Override
@@ -277,7 +285,7 @@ final class LaneBatch extends JobBatch {
   /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {
     if (blocked == null
-        ? context.nanoTime() - stallsAtNanos >= turnNanos
+        ? context.nanoTime() - stallsAtNanos >= Math.max(turnNanos, queuedTurnNanos)
         : blockedForGroup != awaitedGroup
             || !blockedForKey.equals(lockedKey)
             || blockedInOutage != context.hasDownGroup()) {
@@ -488,6 +496,7 @@ final class LaneBatch extends JobBatch {
         ? anyJob(job -> !job.isCancelled(keepsFailing))
         : ended
             || (unaffected.isEmpty()
+                && !yieldsToTurns()
                 && !isTooLong()
                 && !anyJob(job -> job.isCancelled(keepsFailing)));
   }
@@ -538,7 +547,7 @@ final class LaneBatch extends JobBatch {
 
   @Override
   public void onLocked(ByteString key) {
-    context.commitSizing.recordConflict(jobs.size(), context.nanoTime());
+    recordLock();
     LockWait wait = lockWait;
     if (wait == null) {
       firstStepNanos = context.nanoTime() - createdNanos;

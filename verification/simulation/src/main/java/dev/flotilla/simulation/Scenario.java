@@ -95,6 +95,8 @@ public record Scenario(
     FIELD_EXPIRY,
     /** Redis clients only write to disjoint keys, many at the same instant. */
     REDIS_BURSTS,
+    /** Redis clients only overwrite the same keys, in long pipelines through all balancers. */
+    OVERLAPPING_PIPELINES,
     /**
      * Records cost time, and the disks read slowly, so that nodes prefetch and hold background work
      * back.

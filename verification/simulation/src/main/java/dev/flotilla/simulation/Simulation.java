@@ -172,6 +172,9 @@ public final class Simulation {
         // Replaces the other Redis clients with bursts of concurrent writes.
         elastic.addRedisBursts();
       }
+      if (scenario.features().contains(Scenario.Feature.OVERLAPPING_PIPELINES)) {
+        elastic.addOverlappingWriters();
+      }
       if (transactions != null || redis != null) {
         txnFaults = new TxnFaults(world, control);
         world.setRequestFilter(txnFaults);

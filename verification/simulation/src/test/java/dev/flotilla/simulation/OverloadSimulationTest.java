@@ -16,6 +16,7 @@ import dev.flotilla.simulation.redis.RedisWorkRuns;
 import dev.flotilla.simulation.redis.RepeatedPauseRuns;
 import dev.flotilla.simulation.redis.SharingRuns;
 import dev.flotilla.simulation.redis.SilentGroupRuns;
+import dev.flotilla.simulation.redis.TurnRuns;
 import java.util.List;
 import java.util.function.LongConsumer;
 import org.junit.jupiter.api.BeforeAll;
@@ -54,6 +55,7 @@ final class OverloadSimulationTest {
         Named.of("one pause after another", RepeatedPauseRuns::pauseAtEachStep),
         Named.of("a pause beside a hot key", HotKeyPauseRuns::pauseBesideHotKey),
         Named.of("silent groups", _ -> SilentGroupRuns.checkEachRule()),
+        Named.of("the turns of balancers", _ -> TurnRuns.checkEachRule()),
         Named.of("the sizes of commits", _ -> BatchingRuns.checkEachRule()),
         Named.of("waits for locks", _ -> LockWaitRuns.checkEachRule()),
         Named.of("shared commits", _ -> SharingRuns.checkEachRule()),

@@ -69,6 +69,22 @@ class RedisSimulationTest {
   }
 
   @Test
+  void balancersThatTakeTurnsKeepOneOrderUnderFaultsMovesAndRestores() {
+    CoverageMarks marks = new CoverageMarks();
+    for (Scenario faults :
+        List.of(ContendedRuns.lateSteps(1), ContendedRuns.moves(1), ContendedRuns.cuts(1))) {
+      RunResult result =
+          Simulation.run(
+              ContendedRuns.ofRedis(faults).with(Scenario.Feature.OVERLAPPING_PIPELINES));
+      assertThat(result.passed()).as(() -> SimulationTest.report(result, Profile.REDIS)).isTrue();
+      marks.addAll(result.marks());
+    }
+    assertThat(marks.hits())
+        .containsKeys(
+            CoverageMark.TURN_ENDED, CoverageMark.MOVE_COMMITTED, CoverageMark.CUT_WITH_LOCKS);
+  }
+
+  @Test
   void theSameSeedGivesTheSameRun() {
     Scenario scenario =
         ContendedRuns.ofRedis(ContendedRuns.busy(1)).with(Scenario.Feature.REDIS_SUBSCRIBERS);

@@ -62,6 +62,7 @@ public final class RedisWorkload {
   private final HotKeyClients hotKeys;
   private final FieldExpiryClients fieldExpiryClients;
   private final BurstClients bursts;
+  private final OverlappingWriters overlappingWriters;
   private final DatabaseClients databaseClients;
   private final WatchClients watchClients;
   private SimulatedRedisPort.JobMode jobMode = SimulatedRedisPort.JobMode.ORDINARY;
@@ -103,6 +104,8 @@ public final class RedisWorkload {
         new DatabaseClients(world, world.randomStream(26_109, /* sequence= */ 0), ports);
     this.watchClients =
         new WatchClients(world, world.randomStream(26_110, /* sequence= */ 0), ports);
+    this.overlappingWriters =
+        new OverlappingWriters(world, world.randomStream(26_171, /* sequence= */ 0), ports);
     this.bursts = new BurstClients(world, world.randomStream(26_108, /* sequence= */ 0), ports);
   }
 
@@ -228,6 +231,12 @@ public final class RedisWorkload {
   public void sendBurst() {
     refreshPorts();
     bursts.begin();
+  }
+
+  /** Makes clients write the same keys through all balancers. */
+  public void sendOverlappingWrites() {
+    refreshPorts();
+    overlappingWriters.begin();
   }
 
   /**
@@ -356,6 +365,7 @@ public final class RedisWorkload {
         && hotKeys.isIdle()
         && fieldExpiryClients.isIdle()
         && bursts.isIdle()
+        && overlappingWriters.isIdle()
         && databaseClients.isIdle()
         && watchClients.isIdle()
         && ports.stream().allMatch(SimulatedRedisPort::isIdle);
@@ -409,6 +419,7 @@ public final class RedisWorkload {
     groups.forEach(
         group -> StateAudits.requireNoTransactionState(group, "no lock or intent is left"));
     largeJobs.checkStored(groups, where);
+    overlappingWriters.checkStored(groups, where, beganNanos);
     databaseClients.recordStored(groups, where, beganNanos, endedNanos);
     StoredTrees stored = new StoredTrees(groups, 0, where);
     fieldExpiryClients.keys().forEach(stored::checkParts);

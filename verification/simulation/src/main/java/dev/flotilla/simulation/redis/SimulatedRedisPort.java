@@ -218,6 +218,7 @@ final class SimulatedRedisPort {
       confirmations.onCommand(Protobufs.parse(Command.parser(), step.body()));
     } else {
       Query query = Protobufs.parse(Query.parser(), step.body());
+      world.coverage().hitIf(query.getTurn().getEnds(), CoverageMark.TURN_ENDED);
       // Only the range lock of a single command has a pause factor.
       if (query.hasProbeRange() && query.getProbeRange().getPauseFactor() == 0) {
         confirmations.onStart(query.getProbeRange().getAttempt());

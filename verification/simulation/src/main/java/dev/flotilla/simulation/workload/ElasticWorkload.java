@@ -210,6 +210,16 @@ public final class ElasticWorkload extends Workload {
         workload::sendBurst, PERIODIC_CLIENT_PLAN, world.randomStream(25_004, /* sequence= */ 0));
   }
 
+  /** Like {@link #addRedisBursts}, with long pipelines on the same keys through all balancers. */
+  public void addOverlappingWriters() {
+    RedisWorkload workload = Objects.requireNonNull(redis);
+    workload.sendOnlyBursts();
+    addRepeatingClient(
+        workload::sendOverlappingWrites,
+        PERIODIC_CLIENT_PLAN,
+        world.randomStream(25_071, /* sequence= */ 0));
+  }
+
   private void addRepeatingClient(Runnable operation, WorkloadPlan plan, SplittableRandom random) {
     clients.add(
         new SequentialClient(world, plan, random) {

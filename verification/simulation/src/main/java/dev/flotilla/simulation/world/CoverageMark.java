@@ -372,6 +372,9 @@ public enum CoverageMark {
   /** A connection that allows stale reads incremented a counter with WATCH and MULTI. */
   STALE_SESSION_RAISED_BY_WATCH,
 
+  /** A balancer has committed its unconditional writes in a turn. */
+  TURN_ENDED,
+
   // Sites (data centers), which are ranked by preference for hosting leaders. A site is away while
   // it is partitioned or destroyed. "Judged" means that the cluster was stable enough for the
   // simulator to check the placement.

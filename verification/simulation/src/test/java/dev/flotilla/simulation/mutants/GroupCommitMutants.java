@@ -85,6 +85,31 @@ final class GroupCommitMutants {
             .edit("CommitSizing", "Math.max(BULK_COMMANDS,", "Math.max(MIN_COMMANDS,"),
         of("hot-pipeline-unlimited", Focus.BATCHING_RULES, "a pipeline on one key holds up others")
             .edit("Lane", "&& jobs.size() < Math.max(bulkUnits, CommitSizing.MIN_COMMANDS)", ""),
+        of("turn-for-everybody", Focus.TURN_RULES, "balancers commit at once and abort")
+            .edit("CommitTurns", "if (ahead == 0) {", "if (ahead >= 0) {"),
+        of("turn-for-newest", Focus.TURN_RULES, "a new ticket overtakes the waiting ones")
+            .edit("TurnQueue", "tickets.keySet()).indexOf", "tickets.keySet()).reversed().indexOf"),
+        of("turn-never-ends", Focus.TURN_RULES, "a ticket stays until it expires")
+            .edit("TurnQueue", "tickets.remove(turn.getTicket());", ""),
+        of("turn-ends-before-resolve", Focus.TURN_RULES, "the next turn meets the last one's locks")
+            .edit("SharedCommit", "!members.getFirst().batch.takesTurn &&", ""),
+        of("turn-awaited-forever", Focus.TURN_RULES, "a paused group stops others' commits")
+            .edit("CommitTurns", "isStuck && ticket == waiting", "false"),
+        of("turn-of-dead-balancer", Focus.TURN_RULES, "a dead balancer delays every turn")
+            .edit("TurnQueue", "nowMillis - askedMillis >= LIFETIME_MILLIS", "false"),
+        of("turn-waits-for-lock", Focus.TURN_RULES, "one locked key holds up all balancers")
+            .edit("LaneBatch", "&& !yieldsToTurns()", ""),
+        of("turns-behind-lock", Focus.TURN_RULES, "a batch never waits for a lock by its age")
+            .edit("Committer", "batch.lockedCommits < MAX_LOCKED_TURNS", "true"),
+        of("turns-forever", Focus.TURN_RULES, "turns outlast the conflicts")
+            .edit(
+                "CommitTurns",
+                "context.nanoTime() + PERIOD_NANOS",
+                "context.nanoTime() + (1L << 50)"),
+        of("turns-after-one-conflict", Focus.TURN_RULES, "a rare conflict serializes all balancers")
+            .edit("CommitTurns", "metLock && conflictShare > CONTENDED_SHARE", "metLock"),
+        of("turns-stay-short", Focus.TURN_RULES, "the first conflicts shorten the commits of turns")
+            .edit("CommitTurns", "context.commitSizing.forgetConflicts(now);", ""),
         scripted("shared-results-swapped", "a batch caches another key's revision")
             .edit("SharedCommit", "Collections.swap(results, 0, primaryOp);", ""),
         scripted("queued-timeouts-merged", "a write gets the longest timeout in the queue")

@@ -29,6 +29,7 @@ class SpinModelsIT {
         "marks.pml",
         "deadlock.pml",
         "turns.pml",
+        "commits.pml",
         "order.pml");
   }
 

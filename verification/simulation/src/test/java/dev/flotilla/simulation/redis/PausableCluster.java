@@ -12,6 +12,7 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
@@ -55,6 +56,9 @@ final class PausableCluster {
   /** Gives the time for which a request is delayed before it is sent. */
   ToLongFunction<Request> delayMillis = _ -> 0;
 
+  /** Sees each query before it is sent or held back. */
+  Consumer<Query> onQuery = _ -> {};
+
   private final SlotTable slots;
   private final List<Runnable> heldBack = new ArrayList<>();
   private int keys;
@@ -77,6 +81,10 @@ final class PausableCluster {
       Request.Builder request, Consumer<Reply> onReply, Consumer<Consumer<Reply>> send) {
     Command command = Protobufs.parse(Command.parser(), request.getCommand());
     onCommand.accept(command, request.getGroup());
+    if (request.hasQuery()
+        && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
+      onQuery.accept(Protobufs.parse(Query.parser(), request.getQuery()));
+    }
     commits += command.hasCommit() ? 1 : 0;
     boolean isRollCall = request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
     reads += request.hasQuery() && !isRollCall ? 1 : 0;

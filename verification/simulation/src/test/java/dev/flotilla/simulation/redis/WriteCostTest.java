@@ -146,6 +146,12 @@ final class WriteCostTest {
     SharedQueueRuns.setFromAllLoops(seed);
   }
 
+  /** The first script bounds the commits, Prepares and queries of pipelines that overlap. */
+  @Test
+  void balancersOnTheSameKeysTakeTurnsInsteadOfAborting() {
+    TurnRuns.checkOneRule(1);
+  }
+
   private static String describe(Map<Cost, Double> costs) {
     return costs.entrySet().stream()
         .map(cost -> String.format(Locale.ROOT, "%s=%.3f", cost.getKey(), cost.getValue()))

@@ -1,0 +1,222 @@
+package dev.flotilla.simulation.redis;
+
+import static dev.flotilla.simulation.redis.PausableCluster.MILLI;
+
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.StepRequest;
+import dev.flotilla.common.slot.Slots;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Put;
+import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.Turn;
+import dev.flotilla.simulation.world.Violation;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Random;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+
+/** A scripted run for each rule by which balancers that write the same keys take turns. */
+public final class TurnRuns {
+  private static final int GROUPS = 3;
+  private static final int KEYS = 300;
+
+  private static final List<Consumer<TurnRuns>> SCRIPTS =
+      List.of(
+          TurnRuns::turnsEndTheAborts,
+          TurnRuns::turnsEndWithTheConflicts,
+          TurnRuns::aQueueThatStandsStillIsNotAwaited,
+          TurnRuns::aDeadBalancersTicketExpires,
+          TurnRuns::oneConflictStartsNoTurns,
+          TurnRuns::sharedCommitsReleaseTheirLocksWithinTheirTurn,
+          TurnRuns::aLockedKeyHoldsUpNoTurn);
+
+  private final PausableCluster cluster =
+      new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
+  private final List<String> keys =
+      IntStream.range(0, KEYS).mapToObj(i -> cluster.keyIn(1 + i % GROUPS)).toList();
+  private final List<SimulatedRedisPort> ports =
+      List.of(cluster.base.port, cluster.base.newPort(), cluster.base.newPort());
+  private final Random random = new Random(1);
+  private final int[] answered = new int[ports.size()];
+  private int running;
+  private int stopAt;
+  private int prepares;
+  private int queries;
+
+  private TurnRuns() {
+    cluster.latencyMillis = 2;
+    cluster.onCommand = (command, _) -> prepares += command.hasPrepare() ? 1 : 0;
+    cluster.onQuery = query -> queries += query.hasTurn() ? 1 : 0;
+    cluster.pass(1_100); // Bulk work yields to the small requests of the last second.
+  }
+
+  /**
+   * Runs the script that the seed selects, counting from 1. A broken rule is a {@link Violation}.
+   */
+  public static void checkOneRule(long seed) {
+    SCRIPTS.get(Math.floorMod(seed - 1, SCRIPTS.size())).accept(new TurnRuns());
+  }
+
+  public static void checkEachRule() {
+    SCRIPTS.forEach(script -> script.accept(new TurnRuns()));
+  }
+
+  private void turnsEndTheAborts() {
+    startTurns();
+    overwrite(6); // The last balancer joins the turns.
+    overwrite(30);
+    require(cluster.commits() == 30, cluster.commits() + " commits for 30 pipelines");
+    require(prepares == 30 * (GROUPS - 1), prepares + " Prepares for 30 pipelines");
+    require(queries <= 30 * 8, queries + " queries for 30 turns");
+    require(IntStream.of(answered).allMatch(count -> count >= 9), "a balancer was overtaken");
+
+    cluster.pass(4_100);
+    overwrite(12);
+    require(prepares <= 2 * 12 * (GROUPS - 1), prepares + " Prepares when the turns start again");
+    overwrite(12);
+    require(cluster.commits() == 12, "the conflict that started the turns again shortened commits");
+  }
+
+  private void turnsEndWithTheConflicts() {
+    startTurns();
+    cluster.pass(4_100);
+    queries = 0;
+    var _ = timeOfPipeline(keys);
+    require(queries == 0, "turns outlast the conflicts");
+  }
+
+  private void aQueueThatStandsStillIsNotAwaited() {
+    startTurns();
+    cluster.pausedGroup = cluster.base.world.topology().slots().groupOf(0);
+    List<String> others =
+        IntStream.rangeClosed(1, GROUPS)
+            .filter(group -> group != cluster.pausedGroup)
+            .mapToObj(cluster::keyIn)
+            .toList();
+    cluster.checkDelay(timeOfPipeline(others));
+    require(queries > 0, "the commit took no turn");
+  }
+
+  private void aDeadBalancersTicketExpires() {
+    startTurns();
+    Query ticket = Query.newBuilder().setTurn(Turn.newBuilder().setTicket(1)).build();
+    send(StepRequest.of(ticket, 0, false));
+    long blockedMillis = timeOfPipeline(keys.subList(0, GROUPS));
+    long freeMillis = timeOfPipeline(keys.subList(0, GROUPS));
+    require(
+        freeMillis < 30 && blockedMillis >= 900 && blockedMillis < 1_100,
+        blockedMillis + " ms, then " + freeMillis);
+  }
+
+  private void oneConflictStartsNoTurns() {
+    cluster.lockUntilResume(keys.getFirst(), /* primaryGroup= */ GROUPS);
+    cluster.send(sets(keys), _ -> {});
+    cluster.pass(20);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+    var _ = timeOfPipeline(keys);
+    require(queries == 0, "one conflict has started turns");
+  }
+
+  private void sharedCommitsReleaseTheirLocksWithinTheirTurn() {
+    startTurns();
+    int[] resolves = {0};
+    cluster.onCommand = (command, _) -> resolves[0] += command.hasResolve() ? 1 : 0;
+    cluster.onQuery =
+        query ->
+            require(
+                !query.getTurn().getEnds() || resolves[0] > 0, "a turn ends before its Resolve");
+    for (int i = 0; i < 8; i++) {
+      cluster.send(sets(List.of(cluster.keyIn(2), cluster.keyIn(3))), _ -> {});
+    }
+    require(cluster.awaitCommits() == 1, "the pipelines of one turn share no commit");
+    cluster.pass(50);
+  }
+
+  private void aLockedKeyHoldsUpNoTurn() {
+    startTurns();
+    Attempt.Builder abandoned = Attempt.newBuilder().setBallot(1L << 40);
+    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + keys.get(1)));
+    Prepare.Builder lock = Prepare.newBuilder().setAttempt(abandoned);
+    lock.getPartBuilder().addOpsBuilder().setPut(put);
+    send(StepRequest.of(Command.newBuilder().setPrepare(lock), Slots.of(put.getKey()), false));
+    cluster.base.port.connectLongLived(false).send(sets(keys.subList(0, 2)), 2, 0, _ -> {});
+    for (int i = 0; i < 10; i++) {
+      cluster.checkDelay(timeOfPipeline(keys.subList(2, 5)));
+    }
+    queries = 0;
+    cluster.pass(200);
+    require(queries == 0, "a batch behind a lock keeps taking turns");
+  }
+
+  private void send(StepRequest step) {
+    var _ =
+        cluster.base.port.process.router().executeStep(step, new CallOptions(1_000 * MILLI, null));
+    cluster.pass(10);
+  }
+
+  private void startTurns() {
+    overwrite(45);
+    require(queries > 0, "conflicts start no turns");
+    cluster.pass(20);
+    cluster.forgetCommits();
+    queries = 0;
+  }
+
+  /** Sends so many pipelines of all keys, one at a time through each balancer. */
+  private void overwrite(int pipelines) {
+    cluster.forgetCommits();
+    prepares = 0;
+    queries = 0;
+    stopAt = pipelines;
+    for (int port = 0; port < ports.size(); port++) {
+      answered[port] = 0;
+      overwriteThrough(port);
+    }
+    cluster.base.runUntil("all pipelines are answered", () -> running == 0);
+  }
+
+  private void overwriteThrough(int port) {
+    if (stopAt-- <= 0) {
+      return;
+    }
+    List<String> shuffled = new ArrayList<>(keys);
+    Collections.shuffle(shuffled, random);
+    running++;
+    ports
+        .get(port)
+        .connectLongLived(false)
+        .send(
+            sets(shuffled),
+            KEYS,
+            0,
+            replies -> {
+              require(RedisText.of(replies.getLast()).equals("OK"), "a write has failed");
+              running--;
+              answered[port]++;
+              overwriteThrough(port);
+            });
+  }
+
+  private long timeOfPipeline(List<String> written) {
+    long[] tookMillis = {0};
+    cluster.send(sets(written), millis -> tookMillis[0] = millis);
+    var _ = cluster.awaitCommits();
+    return tookMillis[0];
+  }
+
+  private static List<String> sets(List<String> written) {
+    return written.stream().map(key -> "SET " + key + " 0").toList();
+  }
+
+  private static void require(boolean holds, String otherwise) {
+    if (!holds) {
+      throw new Violation("balancers on the same keys take turns", otherwise);
+    }
+  }
+}
