@@ -57,6 +57,7 @@ final class WriteBackCache {
    */
   private static final double MAX_SEGMENT_SHARE = 0.4;
 
+  private static final int MIN_PAGE_BYTES = 512;
   private static final int WAYS = 8;
   private static final int BYTES_PER_CELL = 64;
   private static final int MAX_CAPACITY = 1 << 30;
@@ -167,7 +168,7 @@ final class WriteBackCache {
   }
 
   private boolean putClean(byte[] key, long hash, byte[] value) {
-    int size = CacheRecord.size(key.length, value.length);
+    int size = CacheRecord.size(key.length, capacityFor(value));
     if (size > segmentBytes / SEGMENTS_PER_BUFFER) {
       return true; // too large: would displace too many other records
     }
@@ -179,8 +180,13 @@ final class WriteBackCache {
     if (!hasCapacityFor(size)) {
       return false;
     }
-    append(key, hash, value, value.length, /* isDirty= */ false);
+    append(key, hash, value, capacityFor(value), /* isDirty= */ false);
     return true;
+  }
+
+  /** A page that is read is usually written next, and must not move if it gains an element. */
+  private static int capacityFor(byte[] value) {
+    return value.length < MIN_PAGE_BYTES ? value.length : value.length + value.length / 32;
   }
 
   boolean hasCapacityFor(long bytes) {
@@ -209,7 +215,7 @@ final class WriteBackCache {
   void put(byte[] key, byte[] value) {
     long hash = XXH3.hashBytesToLong(key);
     long position = locate(key, hash);
-    int capacity = value.length;
+    int capacity = capacityFor(value);
     if (position >= activeFrom) {
       int offset = offset(position);
       if (CacheRecord.capacity(buffer, offset) >= value.length) {
@@ -221,7 +227,7 @@ final class WriteBackCache {
       }
       if (CacheRecord.capacity(buffer, offset) >= CacheRecord.ALIGNMENT) {
         // Reserve spare capacity, since the value is growing. A key that was absent needs none.
-        capacity += capacity / 2;
+        capacity = value.length + Math.min(value.length / 2, value.length / 8 + 128);
       }
     }
     append(key, hash, value, capacity, /* isDirty= */ true);

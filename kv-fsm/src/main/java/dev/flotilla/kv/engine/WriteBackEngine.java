@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  * that has ended, the next write waits.
  *
  * <p>Frequently scanned keys are kept sorted in a tree, and all others in a {@link WriteBackCache}.
- * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}.
+ * Records that are created and deleted between two batches stay in {@link ShortLivedRecords}. The
+ * size follows a {@link CacheShare}.
  */
 public final class WriteBackEngine implements KvEngine {
   /** Approximate overhead of an entry in {@link #tree}. */
@@ -63,13 +64,20 @@ public final class WriteBackEngine implements KvEngine {
    */
   private static final int SHORT_LIVED_DIVISOR = 16;
 
+  /** Writing so many bytes counts as one lookup. */
+  private static final int BYTES_PER_LOOKUP = 1 << 10;
+
   private final KvEngine engine;
   private final Executor executor;
   private final int scannedPrefix;
   private WriteBackCache cache;
 
   private final ReadPool reads;
-  private final ShortLivedRecords shortLived;
+  private final CacheShare share;
+  private ShortLivedRecords shortLived;
+
+  /** Whether a background write has been started, so that a resize waits for few records. */
+  private boolean isResizing;
 
   /** The dirty records that are scanned frequently. Deleted keys have the value {@code ABSENT}. */
   private NavigableMap<byte[], byte[]> tree = newTree();
@@ -122,6 +130,12 @@ public final class WriteBackEngine implements KvEngine {
     this(engine, executor, ReadPool.NONE, bytes, scannedPrefix);
   }
 
+  /** Creates a cache of a fixed size. */
+  public WriteBackEngine(
+      KvEngine engine, Executor executor, ReadPool reads, int bytes, int scannedPrefix) {
+    this(engine, executor, reads, () -> bytes, scannedPrefix);
+  }
+
   /**
    * Creates a cache in front of an engine.
    *
@@ -129,11 +143,13 @@ public final class WriteBackEngine implements KvEngine {
    *     read while another writes, unless {@code executor} runs tasks on the calling thread
    * @param executor runs the writes to the engine. If it drops or delays a task, the first caller
    *     that needs the result runs the task
-   * @param bytes the approximate total memory, at least 8 KiB
+   * @param share gives the approximate total memory, at least 8 KiB
    * @param scannedPrefix the lowest two-byte prefix of the keys that are scanned frequently
    */
   public WriteBackEngine(
-      KvEngine engine, Executor executor, ReadPool reads, int bytes, int scannedPrefix) {
+      KvEngine engine, Executor executor, ReadPool reads, CacheShare share, int scannedPrefix) {
+    int bytes = share.takeBytes();
+    this.share = share;
     this.engine = engine;
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
@@ -156,6 +172,7 @@ public final class WriteBackEngine implements KvEngine {
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
     readSteps.increment();
+    share.recordUse(1);
     byte[] cached = shortLived.get(key);
     if (cached == null) {
       cached = isFrequentlyScanned(key) ? getFromTrees(key) : cache.get(key, openScans == 0);
@@ -172,6 +189,7 @@ public final class WriteBackEngine implements KvEngine {
     hitsSinceMiss = 0;
     byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key) && openScans == 0) {
+      share.recordMiss(stored == null ? 0 : stored.length);
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;
@@ -249,6 +267,10 @@ public final class WriteBackEngine implements KvEngine {
 
   @Override
   public boolean hasDeferredWrite() {
+    return isWriteBackDue() || share.isResizeDue();
+  }
+
+  private boolean isWriteBackDue() {
     return freedBytes >= FREED_BYTES_THRESHOLD
         || unwrittenRecords >= MAX_UNWRITTEN_RECORDS
         || Math.min(unwrittenRecords, misses) >= maxMisses()
@@ -262,7 +284,7 @@ public final class WriteBackEngine implements KvEngine {
 
   /** Starts a write-back that is due, unless it would have to wait for the previous one. */
   private void startDeferredWrite() {
-    if (hasDeferredWrite()) {
+    if (isWriteBackDue()) {
       releaseIfWritten();
       if (backgroundWrite == null) {
         startBackgroundWrite();
@@ -272,7 +294,34 @@ public final class WriteBackEngine implements KvEngine {
 
   @Override
   public void finishDeferredWrite() {
-    var _ = startWriteUnlessDiskIsFull();
+    if (startWriteUnlessDiskIsFull() != null && share.isResizeDue()) {
+      try {
+        resize();
+      } catch (NoSpaceException _) {
+        // The records are kept, and the resize stays due.
+      }
+    }
+  }
+
+  /** Lets a busy cache write most of its dirty records in the background before it is resized. */
+  private void continueResize() {
+    releaseIfWritten();
+    if (backgroundWrite == null && isResizing) {
+      resize();
+    } else if (backgroundWrite == null) {
+      isResizing = true;
+      startBackgroundWrite();
+    }
+  }
+
+  private void resize() {
+    writeAll();
+    isResizing = false;
+    // The heap has no room for both caches.
+    cache = new WriteBackCache(WriteBackCache.MIN_CAPACITY);
+    int bytes = share.takeBytes();
+    cache = new WriteBackCache(bytes / 5 * 4);
+    shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
   }
 
   /** Hands the buffered deletes to a background write first. Waits only for an earlier one. */
@@ -316,6 +365,10 @@ public final class WriteBackEngine implements KvEngine {
     }
     SizeCounter size = new SizeCounter();
     writes.replay(size);
+    share.recordUse(size.bytes / BYTES_PER_LOOKUP);
+    if (share.isResizeDue() && openScans == 0) {
+      continueResize();
+    }
     if (!cache.fitsInSegment(size.maxBytes())) {
       writeThrough(writes);
       return;
@@ -489,6 +542,7 @@ public final class WriteBackEngine implements KvEngine {
       tree = newTree();
       frozenTree = newTree();
       shortLived.clear();
+      share.giveBack();
       engine.close();
     }
   }

@@ -46,6 +46,53 @@ final class DeferredWritesTest {
     assertThat(engine.hasDeferredWrite()).isFalse();
   }
 
+  /** A share that is due to grow from the start. */
+  private static final class GrowingShare implements CacheShare {
+    int taken;
+
+    @Override
+    public int takeBytes() {
+      return (64 << 10) << taken++;
+    }
+
+    @Override
+    public boolean isResizeDue() {
+      return taken == 1;
+    }
+  }
+
+  @Test
+  void aBusyCacheIsResizedAfterABackgroundWriteAndLosesNothing() {
+    GrowingShare share = new GrowingShare();
+    try (KvEngine resized =
+        new WriteBackEngine(below, background::add, ReadPool.NONE, share, 'k' << 8)) {
+      resized.write(new KvBatch().put(bytes("a"), bytes("1")));
+      resized.write(new KvBatch().put(bytes("b"), bytes("2")));
+      assertThat(share.taken).as("a write does not wait for the background write").isOne();
+
+      background.remove().run();
+      resized.write(new KvBatch().put(bytes("c"), bytes("3")));
+
+      assertThat(share.taken).isEqualTo(2);
+      assertThat(resized.get(bytes("a"))).isEqualTo(bytes("1"));
+      assertThat(resized.get(bytes("b"))).isEqualTo(bytes("2"));
+      assertThat(resized.get(bytes("c"))).isEqualTo(bytes("3"));
+    }
+  }
+
+  @Test
+  void anIdleCacheIsResizedAsADeferredWrite() {
+    GrowingShare share = new GrowingShare();
+    try (KvEngine resized =
+        new WriteBackEngine(below, background::add, ReadPool.NONE, share, 'k' << 8)) {
+      assertThat(resized.hasDeferredWrite()).isTrue();
+      resized.finishDeferredWrite();
+
+      assertThat(share.taken).isEqualTo(2);
+      assertThat(resized.hasDeferredWrite()).isFalse();
+    }
+  }
+
   @Test
   void writesThatReplaceEachOtherAreStillWrittenBack() {
     for (int i = 1; i < WriteBackEngine.MAX_UNWRITTEN_RECORDS; i++) {

@@ -2,19 +2,25 @@ package dev.flotilla.server.node;
 
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.kv.KvMemory;
+import dev.flotilla.kv.engine.CachePool;
+import dev.flotilla.kv.engine.CacheShare;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.server.config.ClusterConfig;
+import java.io.Closeable;
 import java.util.HashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * Divides a heap budget among the replicas of a process, and counts them in the resident accounts
  * of its {@link NodeMemory}. A replica's <i>allocation</i> determines the sizes of its write-back
  * cache and of its {@linkplain KvMemory tables}, which take about three times as much together.
  *
- * <p>An allocation cannot shrink while its replica is open. The replicas that are known at startup
+ * <p>Replicas lend each other the memory of their write-back caches ({@link CachePool}), but an
+ * allocation cannot shrink while its replica is open. The replicas that are known at startup
  * therefore share the whole budget, or as much of it as the pool holds. Replicas added later may
  * overcommit it to 150%, each taking at most a quarter of what remains. This class is thread-safe.
  */
@@ -45,6 +51,9 @@ public final class CacheBudget {
   private final NodeMemory pool;
   private final Map<Replica, ClusterConfig.Group> initial = new HashMap<>();
   private final Map<Replica, Allocation> allocations = new HashMap<>();
+  private final CachePool writeBack = new CachePool();
+  private final Map<Replica, CachePool.Member> writeBackShares = new HashMap<>();
+  private final List<Runnable> resizeListeners = new CopyOnWriteArrayList<>();
   private int totalInitialShares;
 
   CacheBudget(long budgetBytes, NodeMemory pool) {
@@ -76,6 +85,26 @@ public final class CacheBudget {
       add(replica, allocation);
     }
     return allocation.bytes();
+  }
+
+  /** Returns the memory of the write-back cache of a replica that is being opened. */
+  synchronized CacheShare writeBackShare(int node, ClusterConfig.Group group) {
+    int bytes = writeBackBytes(group.kind(), allocate(node, group));
+    return writeBackShares.computeIfAbsent(
+        new Replica(node, group.id()), _ -> writeBack.join(bytes));
+  }
+
+  /** Must be called once a second. */
+  void rebalance() {
+    if (writeBack.rebalance()) {
+      resizeListeners.forEach(Runnable::run);
+    }
+  }
+
+  /** Calls the listener when a cache must be resized, until the result is closed. */
+  Closeable onResizeDue(Runnable listener) {
+    resizeListeners.add(listener);
+    return () -> resizeListeners.remove(listener);
   }
 
   /** Lowers the budget until the initial replicas leave a tenth of their memory to later ones. */
@@ -113,6 +142,10 @@ public final class CacheBudget {
   synchronized void release(int node, int group) {
     allocateInitial();
     Allocation allocation = allocations.remove(new Replica(node, group));
+    CachePool.Member share = writeBackShares.remove(new Replica(node, group));
+    if (share != null) {
+      share.leave();
+    }
     if (allocation != null) {
       pool.release(Account.CACHES, allocation.heapBytes());
       pool.release(Account.REPLICAS, REPLICA_BYTES);
@@ -123,7 +156,7 @@ public final class CacheBudget {
    * Returns the size of a replica's write-back cache. The history of a {@code KV} replica rounds
    * the allocation down to a power of two, and the cache gets the remainder in addition.
    */
-  static int writeBackBytes(GroupKind kind, int allocation) {
+  private static int writeBackBytes(GroupKind kind, int allocation) {
     return kind == GroupKind.KV ? 2 * allocation - Integer.highestOneBit(allocation) : allocation;
   }
 

@@ -62,6 +62,7 @@ public final class NodeInstance {
   private final DirectoryLock lock;
   private final RaftNode node;
   private final Closeable compactionPacing;
+  private final Closeable cacheResizes;
   private final RestoreService restore;
   private final NodeHealthSource health;
   private final NodeBackups backups;
@@ -139,6 +140,14 @@ public final class NodeInstance {
         throw NodeDirectory.startupFailure(self, e);
       }
       compactionPacing = cleanup.add(shared.engines().obey(node.budget()::share));
+      // Asking for the state hashes wakes the apply threads of idle groups, which then resize.
+      cacheResizes =
+          cleanup.add(
+              shared
+                  .caches()
+                  .onResizeDue(() -> {
+                    var _ = node.handler().status(/* stateHash= */ true);
+                  }));
       // A restore starts a new generation, to which a node may switch only while it has no data.
       directory.level().allowGenerationChangeWhile(node::isEmpty);
       restore =
@@ -354,6 +363,7 @@ public final class NodeInstance {
     layoutTracker.close();
     restore.close();
     compactionPacing.close();
+    cacheResizes.close();
     node.shutdown(timeoutMillis);
     server.close();
     backups.close();

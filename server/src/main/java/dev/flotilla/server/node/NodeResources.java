@@ -112,7 +112,7 @@ public record NodeResources(
         new ReadPool(readers, System::nanoTime, KvStateMachine.PREFETCHABLE_KEYS),
         readers,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
-        reclaims(engines, nodes.getFirst().id()),
+        reclaims(engines, caches, nodes.getFirst().id()),
         memory,
         caches,
         largeValues(size),
@@ -170,10 +170,10 @@ public record NodeResources(
   /**
    * Starts the threads that compact RocksDB, both when enough records have been deleted and when a
    * defragmentation was requested. The interval of the former depends on the node id, so that a
-   * group's replicas rarely rewrite their files at the same time. Both block, so each task has a
-   * thread.
+   * group's replicas rarely rewrite their files at the same time. Both block, so each has a thread,
+   * and the quick tasks share another.
    */
-  private static ExecutorService reclaims(RocksDbResources engines, int node) {
+  private static ExecutorService reclaims(RocksDbResources engines, CacheBudget caches, int node) {
     ScheduledExecutorService threads =
         Executors.newScheduledThreadPool(
             3, Thread.ofPlatform().daemon().name("state-reclaimer").factory());
@@ -190,6 +190,9 @@ public record NodeResources(
     Tasks.PROCESS
         .named("table-write-rate")
         .repeat(threads, Duration.ZERO, TableWriteRate.INTERVAL, engines::adjustWriteRate);
+    Tasks.PROCESS
+        .named("lend-caches")
+        .repeat(threads, Duration.ZERO, Duration.ofSeconds(1), caches::rebalance);
     return threads;
   }
 

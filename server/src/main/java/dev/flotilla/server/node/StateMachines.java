@@ -103,7 +103,7 @@ final class StateMachines {
         new RocksDbEngine(disk.root(), directory, shared.engines(), staggerIndex(group)),
         shared.flushes(),
         shared.reads(),
-        CacheBudget.writeBackBytes(group.kind(), shared.caches().allocate(node, group)),
+        shared.caches().writeBackShare(node, group),
         scannedPrefix);
   }
 

@@ -88,6 +88,8 @@ public record Scenario(
     LARGE_VALUES,
     /** Redis clients read and patch ranges of a string of several pages. */
     PAGED_STRINGS,
+    /** The write-back caches keep changing their sizes. */
+    RESIZED_CACHES,
     /**
      * Additional Redis clients use hash fields with a TTL, and the balancers delete the expired
      * fields.

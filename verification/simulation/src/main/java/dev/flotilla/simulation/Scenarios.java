@@ -87,6 +87,7 @@ public final class Scenarios {
       return switch (Math.floorMod(seed, 6)) {
         case 0, 3 -> scenario.with(Scenario.Feature.LARGE_VALUES);
         case 1 -> scenario.with(Scenario.Feature.PAGED_STRINGS);
+        case 2 -> scenario.with(Scenario.Feature.RESIZED_CACHES);
         default -> scenario;
       };
     }

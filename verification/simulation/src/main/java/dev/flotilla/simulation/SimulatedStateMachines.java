@@ -4,8 +4,10 @@ import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
+import dev.flotilla.kv.engine.CacheShare;
 import dev.flotilla.kv.engine.InMemoryEngine;
 import dev.flotilla.kv.engine.KvEngine;
+import dev.flotilla.kv.engine.ReadPool;
 import dev.flotilla.kv.engine.WriteBackEngine;
 import dev.flotilla.kv.state.ReplicatedState;
 import dev.flotilla.kv.state.SweepMode;
@@ -121,7 +123,35 @@ final class SimulatedStateMachines implements World.StateMachineFactory {
     return scenario.features().contains(Scenario.Feature.WORK_COSTS)
         ? new WorkCosts(host, /* recordNanos= */ 10_000, /* diskReadNanos= */ 500_000)
             .engine(store, flushExecutor(), cacheBytes(), scannedPrefix)
-        : new WriteBackEngine(store, flushExecutor(), cacheBytes(), scannedPrefix);
+        : new WriteBackEngine(store, flushExecutor(), ReadPool.NONE, cacheShare(), scannedPrefix);
+  }
+
+  /** Returns a share that is fixed, or alternates between two sizes after some use. */
+  private CacheShare cacheShare() {
+    if (!scenario.features().contains(Scenario.Feature.RESIZED_CACHES)) {
+      return this::cacheBytes;
+    }
+    return new CacheShare() {
+      private long lookups;
+      private boolean isLending;
+
+      @Override
+      public int takeBytes() {
+        lookups = 0;
+        isLending = !isLending;
+        return isLending ? MIN_CACHE_BYTES : 4 * cacheBytes();
+      }
+
+      @Override
+      public boolean isResizeDue() {
+        return lookups > 500;
+      }
+
+      @Override
+      public void recordUse(long count) {
+        lookups += count;
+      }
+    };
   }
 
   /**

@@ -427,6 +427,11 @@ enum Focus {
   INCREMENTS(new Bounds(IncrementRuns::repliesAreThoseOfRedis)),
   HOT_COUNTER(new Bounds(IncrementRuns::aTransactionGetsItsTurn)),
 
+  /** The write-back caches change their sizes while Redis commands commit. */
+  RESIZED_CACHES(
+      new Script(seed ->
+          ContendedRuns.ofRedis(ContendedRuns.busy(seed)).with(Scenario.Feature.RESIZED_CACHES))),
+
   REWRITTEN_LARGE_VALUE(new Bounds(LargeValueRuns::readUnderRewrites)),
   LARGE_MESSAGE(new Bounds(LargeValueRuns::messageExpires)),
 

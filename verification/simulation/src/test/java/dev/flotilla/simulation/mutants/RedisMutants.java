@@ -144,6 +144,8 @@ final class RedisMutants {
             .edit("DirectSets", "&& !isCausedByValue(failed)", ""),
         of("increments-starve", Focus.HOT_COUNTER, "a hot counter ignores reservations")
             .edit("DirectSets", "|| mayBeReserved(key)", ""),
+        of("resize-drops-pages", Focus.RESIZED_CACHES, "a cache is replaced with its dirty records")
+            .edit("WriteBackEngine", "writeAll(); isResizing = false;", "awaitBackgroundWrite();"),
         of("large-get-starves", Focus.REWRITTEN_LARGE_VALUE, "a large read does not lock its key")
             .edit("LockingReader", "RedisKeys.ALL_DATABASES.contains(key.name)", "false"),
         of("large-get-torn", Focus.REWRITTEN_LARGE_VALUE, "a large read mixes two versions")

@@ -1,0 +1,21 @@
+package dev.flotilla.kv.engine;
+
+/** The memory that one {@link WriteBackEngine} may use, which can change while it is open. */
+public interface CacheShare {
+  /** Returns the size of a new cache. The engine must have dropped its old one. */
+  int takeBytes();
+
+  /** Returns whether {@link #takeBytes} would give another size than it last did. */
+  default boolean isResizeDue() {
+    return false;
+  }
+
+  /** Counts lookups, or writes of about the same cost. */
+  default void recordUse(long lookups) {}
+
+  /** Counts the size of a record that had to be read from the engine below the cache. */
+  default void recordMiss(int bytes) {}
+
+  /** Says that the engine has dropped its cache, and takes no new one for now. */
+  default void giveBack() {}
+}
