@@ -83,7 +83,8 @@
     <resilience4j.version>2.4.0</resilience4j.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <nimbus.version>10.11.2</nimbus.version>
-    <opentelemetry.version>1.69.1</opentelemetry.version>
+    <!-- The sender for gRPC channels cannot be had in a newer version. -->
+    <opentelemetry.version>1.68.0</opentelemetry.version>
     <opentelemetry-proto.version>1.11.0-alpha</opentelemetry-proto.version>
     <aws-sdk.version>2.61.10</aws-sdk.version>
     <tink.version>1.24.0</tink.version>
