@@ -296,7 +296,7 @@
         <artifactId>rocksdbjni</artifactId>
         <version>${rocksdb.version}</version>
       </dependency>
-      <!-- The version that Jackson's YAML parser uses. -->
+      <!-- Jackson's YAML parser is built on this library, whose reader also decodes users' files. -->
       <dependency>
         <groupId>org.snakeyaml</groupId>
         <artifactId>snakeyaml-engine</artifactId>

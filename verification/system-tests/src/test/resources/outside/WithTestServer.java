@@ -12,7 +12,7 @@ import org.junit.platform.launcher.core.LauncherDiscoveryRequestBuilder;
 import org.junit.platform.launcher.core.LauncherFactory;
 import org.junit.platform.launcher.listeners.SummaryGeneratingListener;
 
-/** What TestServerIT runs, with JUnit but without Spring. The argument chooses the method. */
+/** What EmbeddedServerIT runs, with JUnit but without Spring. The argument chooses the method. */
 public class WithTestServer {
   public static void main(String[] arguments) throws Exception {
     WithTestServer.class.getDeclaredMethod(arguments[0]).invoke(null);

@@ -13,7 +13,7 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
-import dev.flotilla.kv.txn.TurnQueue;
+import dev.flotilla.kv.txn.CommitTurnQueue;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.Get;
@@ -54,7 +54,7 @@ final class QueryExecutor {
   private final QuotaSteps quotas;
 
   private final CountQueries counts;
-  private final TurnQueue turns = new TurnQueue();
+  private final CommitTurnQueue turns = new CommitTurnQueue();
 
   private long requestsAfterListing;
   private long otherRequestMillis;

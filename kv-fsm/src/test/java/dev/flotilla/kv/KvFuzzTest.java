@@ -4,6 +4,7 @@ import static dev.flotilla.kv.FuzzedMessages.parsed;
 import static dev.flotilla.kv.FuzzedMessages.texts;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.UnknownFieldSet;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.proto.kv.v1.Attempt;
@@ -12,9 +13,11 @@ import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Keep;
 import dev.flotilla.proto.kv.v1.ListUnfinished;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.QueryResult;
 import dev.flotilla.proto.kv.v1.SlotLock;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.testing.Fuzzer;
+import java.io.IOException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.parallel.Isolated;
@@ -128,9 +131,11 @@ class KvFuzzTest {
     }
   }
 
-  private void query(byte[] query) {
+  private void query(byte[] query) throws IOException {
     long before = one.machine.stateHash();
-    assertThat(one.queryBytes(query).getStatus()).isNotEqualTo(Status.STATUS_UNSPECIFIED);
+    // Results are of several message types, which have only their status in common.
+    UnknownFieldSet result = UnknownFieldSet.parseFrom(one.machine.query(query, one.groupMillis));
+    assertThat(result.hasField(QueryResult.STATUS_FIELD_NUMBER)).isTrue();
     assertThat(one.machine.stateHash()).isEqualTo(before);
   }
 }

@@ -90,9 +90,8 @@ public record JobRecord(
       }
       Throwable root = chain.getLast();
       String text = failure.toString();
-      String whole = text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS));
-      return whole.contains(root.toString()) || root.equals(failure)
-          ? whole
+      return root.equals(failure)
+          ? text
           : text.substring(0, Math.min(text.length(), MAX_ERROR_CHARS / 2)) + ", caused by " + root;
     } catch (Throwable e) {
       // The exception's methods are the application's code, and the attempt must end regardless.

@@ -11,7 +11,7 @@ import java.time.Duration;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Shell scripts stand in for servers that misbehave. TestServerIT runs the real one. */
+/** Shell scripts stand in for servers that misbehave. EmbeddedServerIT runs the real one. */
 final class ChildServerTest {
   /** Gives the scripts the data directory, the etcd address, and a way to report readiness. */
   private static final String PRELUDE =

@@ -16,9 +16,9 @@ public final class KeyBounds {
   public static List<ByteString> of(Collection<KeyInterval> intervals) {
     List<KeyInterval> merged = new ArrayList<>();
     for (KeyInterval next : intervals.stream().filter(each -> !each.isEmpty()).sorted().toList()) {
-      boolean touches =
+      boolean joinsLast =
           !merged.isEmpty() && KeyInterval.compareEnds(merged.getLast().end(), next.start()) >= 0;
-      merged.add(touches ? merged.removeLast().span(next) : next);
+      merged.add(joinsLast ? merged.removeLast().span(next) : next);
     }
     List<ByteString> bounds = new ArrayList<>();
     for (KeyInterval interval : merged) {

@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Applies patches to strings. A string that is written whole is one record. The first patch of a
  * string of several pages makes it a <i>paged string</i>, whose record has only the size and whose
- * part n is page n. A later patch then rewrites only the pages that it touches. A page that is
+ * part n is page n. A later patch then rewrites only the pages that it changes. A page that is
  * absent or short is padded with zeros. Clients cannot tell the two forms apart.
  */
 public final class PagedStrings {

@@ -29,7 +29,7 @@
  * </ol>
  *
  * <p>Balancers whose unconditional writes keep meeting each other's locks take turns in a {@link
- * dev.flotilla.kv.txn.TurnQueue}. A turn changes none of these steps.
+ * dev.flotilla.kv.txn.CommitTurnQueue}. A turn changes none of these steps.
  *
  * <h2>Why it is safe</h2>
  *

@@ -106,6 +106,9 @@ final class S3RouteTest {
         s3.fault = _ -> Answer.DENIED;
         assertThatThrownBy(target::directories)
             .hasMessageStartingWith("the token service answers AccessDenied");
+      }
+      // The SDK repeats a refusal for up to five seconds without asking again.
+      try (Target target = S3Target.open(settings(s3, role, DIRECT))) {
         s3.fault = _ -> null;
         s3.roleLifetime = Duration.ofSeconds(30);
         assertThat(target.directories()).isEmpty();

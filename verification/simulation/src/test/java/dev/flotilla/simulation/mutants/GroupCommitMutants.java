@@ -33,7 +33,7 @@ final class GroupCommitMutants {
             .edit("SharedCommit", "Collections.swap(ops, 0, primaryOp);", "primaryOp = 0;"),
         of("shared-prepare-awaited", Focus.PAUSED_GROUP, "a batch awaits another's Prepare")
             .edit("TxnDeadline", "if (waitNanos > 0) {", "if (false) {"),
-        of("late-group-shared-again", Focus.PAUSED_GROUP, "a paused group keeps aborting others")
+        scripted("late-group-shared-again", "a paused group keeps aborting others")
             .edit("SharingPolicy", "member.groups().intersects(apart)", "false"),
         of("late-locks-kept", Focus.PAUSED_GROUP, "a late Prepare keeps its locks")
             .edit("TxnAttempt", "latePrepares.put(part, answer);", ""),
@@ -88,15 +88,18 @@ final class GroupCommitMutants {
         of("turn-for-everybody", Focus.TURN_RULES, "balancers commit at once and abort")
             .edit("CommitTurns", "if (ahead == 0) {", "if (ahead >= 0) {"),
         of("turn-for-newest", Focus.TURN_RULES, "a new ticket overtakes the waiting ones")
-            .edit("TurnQueue", "tickets.keySet()).indexOf", "tickets.keySet()).reversed().indexOf"),
+            .edit(
+                "CommitTurnQueue",
+                "tickets.keySet()).indexOf",
+                "tickets.keySet()).reversed().indexOf"),
         of("turn-never-ends", Focus.TURN_RULES, "a ticket stays until it expires")
-            .edit("TurnQueue", "tickets.remove(turn.getTicket());", ""),
+            .edit("CommitTurnQueue", "tickets.remove(turn.getTicket());", ""),
         of("turn-ends-before-resolve", Focus.TURN_RULES, "the next turn meets the last one's locks")
             .edit("SharedCommit", "!members.getFirst().batch.takesTurn &&", ""),
         of("turn-awaited-forever", Focus.TURN_RULES, "a paused group stops others' commits")
             .edit("CommitTurns", "isStuck && ticket == waiting", "false"),
         of("turn-of-dead-balancer", Focus.TURN_RULES, "a dead balancer delays every turn")
-            .edit("TurnQueue", "nowMillis - askedMillis >= LIFETIME_MILLIS", "false"),
+            .edit("CommitTurnQueue", "nowMillis - askedMillis >= LIFETIME_MILLIS", "false"),
         of("turn-waits-for-lock", Focus.TURN_RULES, "one locked key holds up all balancers")
             .edit("LaneBatch", "&& !yieldsToTurns()", ""),
         of("turns-behind-lock", Focus.TURN_RULES, "a batch never waits for a lock by its age")

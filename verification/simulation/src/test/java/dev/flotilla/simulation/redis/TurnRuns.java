@@ -33,7 +33,8 @@ public final class TurnRuns {
           TurnRuns::aDeadBalancersTicketExpires,
           TurnRuns::oneConflictStartsNoTurns,
           TurnRuns::sharedCommitsReleaseTheirLocksWithinTheirTurn,
-          TurnRuns::aLockedKeyHoldsUpNoTurn);
+          run -> run.aLockedKeyHoldsUpNoTurn(/* pipelined= */ 2),
+          run -> run.aLockedKeyHoldsUpNoTurn(/* pipelined= */ 200));
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -138,16 +139,20 @@ public final class TurnRuns {
     cluster.pass(50);
   }
 
-  private void aLockedKeyHoldsUpNoTurn() {
+  private void aLockedKeyHoldsUpNoTurn(int pipelined) {
     startTurns();
     Attempt.Builder abandoned = Attempt.newBuilder().setBallot(1L << 40);
     Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + keys.get(1)));
     Prepare.Builder lock = Prepare.newBuilder().setAttempt(abandoned);
     lock.getPartBuilder().addOpsBuilder().setPut(put);
     send(StepRequest.of(Command.newBuilder().setPrepare(lock), Slots.of(put.getKey()), false));
-    cluster.base.port.connectLongLived(false).send(sets(keys.subList(0, 2)), 2, 0, _ -> {});
+    cluster
+        .base
+        .port
+        .connectLongLived(false)
+        .send(sets(keys.subList(0, pipelined)), pipelined, 0, _ -> {});
     for (int i = 0; i < 10; i++) {
-      cluster.checkDelay(timeOfPipeline(keys.subList(2, 5)));
+      cluster.checkDelay(timeOfPipeline(keys.subList(KEYS - GROUPS, KEYS)));
     }
     queries = 0;
     cluster.pass(200);

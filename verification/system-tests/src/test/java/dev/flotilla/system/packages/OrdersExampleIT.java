@@ -62,6 +62,6 @@ final class OrdersExampleIT {
     assertThat(result.out())
         .contains("(v" + boot + ")", "using Java 21")
         .contains("Tests run: 11, Failures: 0, Errors: 0, Skipped: 0\n");
-    TestServerIT.awaitClassArchive(cache);
+    EmbeddedServerIT.awaitClassArchive(cache);
   }
 }

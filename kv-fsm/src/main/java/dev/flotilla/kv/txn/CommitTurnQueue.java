@@ -12,7 +12,7 @@ import java.util.Map;
  * ticket has the turn. The queue is not replicated, and no log entry's result depends on it, so a
  * ticket that is lost costs at most a conflict.
  */
-public final class TurnQueue {
+public final class CommitTurnQueue {
   /** A ticket ends this long after its last query, because its balancer may have died. */
   private static final long LIFETIME_MILLIS = 1_000;
 

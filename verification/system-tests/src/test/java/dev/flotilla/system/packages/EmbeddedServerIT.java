@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @EnabledOnOs(OS.LINUX)
 @TestMethodOrder(MethodOrderer.OrderAnnotation.class)
-final class TestServerIT {
+final class EmbeddedServerIT {
   @TempDir private static Path temp;
   private static Path cache;
   private static Path java;
