@@ -55,9 +55,13 @@ final class QuotaChecker {
       JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
       workspace.writes.forEachChange(
           start,
-          (key, before) ->
+          (key, before) -> {
+            // A change of an internal key, as by SCRIPT LOAD, removes no data.
+            if (RedisKeys.ALL_DATABASES.contains(key.name)) {
               growth.recordRemoval(
-                  command, key.name, itemOf(key, before), itemOf(key, key.version)));
+                  command, key.name, itemOf(key, before), itemOf(key, key.version));
+            }
+          });
     }
   }
 

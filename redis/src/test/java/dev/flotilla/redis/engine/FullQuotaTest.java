@@ -116,6 +116,7 @@ final class FullQuotaTest {
         "XADD stream MAXLEN 2 3 a longer",
         "MULTI;EXPIRE list 5;HDEL hash absent;DEL absent;RPUSH list d;EXEC",
         "MULTI;SELECT 1;SET other 1;SELECT 0;SET new 1;EXEC",
+        "MULTI;SCRIPT LOAD 'return 1';SET new 1;EXEC",
         "EVAL \"redis.pcall('set', 'new', 1) return 1\" 0"
       })
   void commandsThatGrowUsageAreRefusedWithOomAndHaveNoEffect(String lines) {
