@@ -2,9 +2,16 @@ package dev.flotilla.redis.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
+import dev.flotilla.client.routing.CallOptions;
+import dev.flotilla.client.routing.request.KvAnswer;
+import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.Touch;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -103,6 +110,23 @@ class WatchedChangesTest {
           """)
   void aWriteThatLeavesTheContentCountsAsInRedis(String setup, String change, boolean aborts) {
     assertThat(aborts(setup, change)).isEqualTo(aborts);
+  }
+
+  @Test
+  void anExpiryThatAnotherProtocolSetsChangesAStream() {
+    run(STREAM);
+    watcher.run("WATCH s");
+    Touch.Builder touch =
+        Touch.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/s")).setTtlMillis(100_000);
+    CompletableFuture<KvAnswer> touched =
+        redis
+            .balancer()
+            .router
+            .execute(
+                new KvRequest.Write(Command.newBuilder().setTouch(touch)), CallOptions.DEFAULT);
+    redis.loop.runUntil(touched::isDone);
+
+    assertThat(watcher.pipeline("MULTI", "SET x 1", "EXEC").getLast()).isEqualTo(Reply.NULL_ARRAY);
   }
 
   @Test
