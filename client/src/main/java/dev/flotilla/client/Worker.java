@@ -75,11 +75,15 @@ public final class Worker implements AutoCloseable {
 
   /**
    * Stops claiming jobs, without waiting. Handlers that still run after the grace period are
-   * interrupted, and their jobs return to the queue without losing an attempt.
+   * interrupted, and their jobs return to the queue without losing an attempt. If a handler or a
+   * call of {@link System#exit} has caused the stop, they return as they do after a crash.
    *
    * @return completes when the worker has stopped, on one of the client's threads
    */
   public CompletableFuture<Void> stop(Duration grace) {
+    if (threads.isHandlerThread() || ThisProcess.isExitingByItself()) {
+      core.treatStopAsCrash();
+    }
     var unused = core.stop(JobQueue.capped(grace)).thenRun(() -> stopped.complete(null));
     return stopped.copy();
   }

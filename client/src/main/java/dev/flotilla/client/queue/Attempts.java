@@ -120,8 +120,8 @@ final class Attempts {
   }
 
   /**
-   * Interrupts all handlers after the lock was lost. One of their jobs may have stalled the
-   * process, so they are rescued as another worker would do it.
+   * Interrupts all handlers because one of their jobs may have stalled or ended the process. The
+   * jobs are rescued as another worker would do it.
    */
   void abandonAll() {
     for (Attempt attempt : withHandlers()) {

@@ -43,6 +43,7 @@ public final class QueueWorker {
   private int skippedSweeps;
   private boolean hasJoined;
   private boolean stopping;
+  private boolean isStopACrash;
 
   /** The {@code description} tells an operator which process this is. */
   public QueueWorker(
@@ -282,6 +283,11 @@ public final class QueueWorker {
         });
   }
 
+  /** Notes that a job may have caused the {@link #stop}, and would cause one in each attempt. */
+  public void treatStopAsCrash() {
+    access.execute(() -> isStopACrash = true);
+  }
+
   /**
    * Stops claiming, and after the grace period interrupts the handlers and returns their jobs. If
    * the cluster does not answer, other workers rescue those jobs.
@@ -293,7 +299,11 @@ public final class QueueWorker {
       access.after(
           grace.toNanos(),
           () -> {
-            attempts.revokeAll();
+            if (isStopACrash) {
+              attempts.abandonAll();
+            } else {
+              attempts.revokeAll();
+            }
             access.after(sweepNanos, this::end);
           });
       onChange();

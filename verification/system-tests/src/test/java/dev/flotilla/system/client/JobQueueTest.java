@@ -19,6 +19,7 @@ import dev.flotilla.client.Request;
 import dev.flotilla.client.UnknownOutcomeException;
 import dev.flotilla.client.Worker;
 import dev.flotilla.spring.FlotillaWorker;
+import dev.flotilla.system.client.ExitingWorker.Cause;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -309,6 +310,37 @@ final class JobQueueTest extends ClientPaths {
 
     worker.stop(Duration.ZERO).join();
     assertThat(queue.counts()).isEqualTo(new JobCounts(2, 0, 0, 0));
+  }
+
+  @Test
+  void aJobThatCallsSystemExitEndsUpDeadDespiteAShutdownHook() throws Exception {
+    JobQueue<String> queue = newQueue(ann);
+    queue.enqueue("exit");
+    for (Cause cause : List.of(Cause.HANDLER, Cause.SIGNAL, Cause.VIRTUAL_THREAD, Cause.HANDLER)) {
+      assertThat(queue.counts()).as("before " + cause).isEqualTo(new JobCounts(1, 0, 0, 0));
+      ExitingWorker.run(cluster.url(), "shop-" + queues, cause);
+    }
+    assertThat(queue.counts()).isEqualTo(new JobCounts(0, 0, 0, 1));
+  }
+
+  /** {@code SpringApplication.exit} stops the worker before the JVM begins to shut down. */
+  @Test
+  void aJobThatWaitsForItsWorkerToStopEndsUpDead() {
+    JobQueue<String> queue = newQueue(ann).maxAttempts(1);
+    queue.enqueue("stop");
+    for (int i = 0; i < 3; i++) {
+      CompletableFuture<Worker> worker = new CompletableFuture<>();
+      CompletableFuture<Boolean> stopped = new CompletableFuture<>();
+      worker.complete(
+          queue.work(
+              1,
+              _ -> {
+                worker.join().stop(Duration.ZERO).join();
+                stopped.complete(true);
+              }));
+      stopped.join();
+    }
+    assertThat(queue.counts()).isEqualTo(new JobCounts(0, 0, 0, 1));
   }
 
   @Test
