@@ -5,6 +5,7 @@ import dev.flotilla.client.queue.Attempt;
 import dev.flotilla.client.queue.JobRecord;
 import dev.flotilla.client.queue.QueueWorker;
 import dev.flotilla.client.queue.StoredJob;
+import dev.flotilla.client.queue.SuspectSlot;
 import dev.flotilla.client.queue.WorkerHost;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment.Cancellable;
@@ -23,6 +24,7 @@ import org.slf4j.LoggerFactory;
 /** Gives a {@link QueueWorker} a client's connections, and runs its handlers on threads. */
 final class HandlerThreads<T> implements WorkerHost {
   private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
+  private static final SuspectSlot SUSPECT_SLOT = new SuspectSlot();
 
   final FlotillaClient client;
   final CallOptions options;
@@ -89,6 +91,11 @@ final class HandlerThreads<T> implements WorkerHost {
     return () -> running.cancel(/* mayInterruptIfRunning= */ true);
   }
 
+  @Override
+  public SuspectSlot suspectSlot() {
+    return SUSPECT_SLOT;
+  }
+
   private void run(Attempt attempt) {
     isHandling.set(true);
     StoredJob stored = attempt.job();
@@ -120,5 +127,6 @@ final class HandlerThreads<T> implements WorkerHost {
 
   void shutDown() {
     threads.shutdown();
+    SUSPECT_SLOT.release(this);
   }
 }

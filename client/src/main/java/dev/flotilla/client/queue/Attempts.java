@@ -75,7 +75,10 @@ final class Attempts {
     if (attempt.occupiesThread) {
       attempt.occupiesThread = false;
       busyThreads--;
-      runsOneAlone &= busyThreads > 0;
+      if (isIdle()) {
+        runsOneAlone = false;
+        access.host.suspectSlot().release(access.host);
+      }
     }
   }
 

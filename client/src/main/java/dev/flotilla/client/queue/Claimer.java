@@ -185,12 +185,14 @@ final class Claimer {
 
   private void claim(Partition partition, QueueAccess.Page page) {
     String worker = membership.name();
-    List<StoredJob> jobs = choose(partition, access.jobsOf(page));
+    List<StoredJob> listed = access.jobsOf(page);
     if (page.keys().isEmpty()) {
       partition.busy = false;
       return;
     }
-    if (worker == null || membership.isIdle() || jobs.isEmpty()) {
+    List<StoredJob> jobs =
+        worker == null || membership.isIdle() ? List.of() : choose(partition, listed);
+    if (worker == null || jobs.isEmpty()) {
       revisit(partition, attempts.freeThreads() == 0 ? 0 : PREFERENCE_NANOS);
       return;
     }
@@ -223,9 +225,10 @@ final class Claimer {
     if (stopped || drainingFor != null) {
       return List.of();
     }
+    SuspectSlot slot = access.host.suspectSlot();
     Optional<StoredJob> suspect =
-        jobs.stream().filter(job -> job.record().mustRunAlone()).findFirst();
-    if (suspect.isPresent() && attempts.isIdle()) {
+        jobs.stream().filter(job -> job.record().mustRunAlone() && slot.isFree()).findFirst();
+    if (suspect.isPresent() && attempts.isIdle() && slot.tryTake(access.host)) {
       return List.of(suspect.get());
     }
     // One worker that waits for the job is enough.

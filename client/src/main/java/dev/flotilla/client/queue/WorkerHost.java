@@ -25,4 +25,7 @@ public interface WorkerHost {
    * @return interrupts the handler
    */
   Cancellable start(Attempt attempt);
+
+  /** Returns the slot that all workers of the process share. */
+  SuspectSlot suspectSlot();
 }

@@ -31,7 +31,8 @@
  * <p>A busy worker behind a backlog ends its watch, until it has a free thread and knows no job.
  *
  * <p>A crash does not show which job has caused it. So a job that has been rescued twice runs alone
- * in its worker, and only then does a crash count as an attempt.
+ * in its worker, and only then does a crash count as an attempt. A process runs one such job at a
+ * time ({@code SuspectSlot}).
  */
 @NullMarked
 package dev.flotilla.client.queue;

@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -37,6 +38,7 @@ final class QueueWorkerTest {
   private final class Host implements WorkerHost {
     final List<Attempt> started = new ArrayList<>();
     final CompletableFuture<Optional<KvAnswer.Failed>> refusal;
+    SuspectSlot suspectSlot = new SuspectSlot();
     boolean killed;
     boolean cannotWatch;
     boolean isCutOff;
@@ -83,6 +85,11 @@ final class QueueWorkerTest {
     public Cancellable start(Attempt attempt) {
       started.add(attempt);
       return () -> {};
+    }
+
+    @Override
+    public SuspectSlot suspectSlot() {
+      return suspectSlot;
     }
   }
 
@@ -177,6 +184,29 @@ final class QueueWorkerTest {
     assertThat(worker.started)
         .map(attempt -> attempt.job().record().attempts())
         .containsExactly(0, 0, 0, 1, 2);
+  }
+
+  @Test
+  void theWorkersOfAProcessTakeTurnsWithJobsThatMayCrashIt() {
+    enqueue(0, Duration.ZERO);
+    enqueue(1, Duration.ZERO);
+    for (int i = 0; i < 2; i++) {
+      Host crashing = new Host();
+      cluster.runFor(SECOND);
+      crashing.killed = true;
+      cluster.runFor(LEASE);
+    }
+    Host first = new Host();
+    Host second = new Host();
+    second.suspectSlot = first.suspectSlot;
+    Supplier<List<Attempt>> started =
+        () -> Stream.concat(first.started.stream(), second.started.stream()).toList();
+    cluster.runFor(MINUTE);
+    assertThat(started.get()).hasSize(1);
+
+    started.get().getFirst().finish(null);
+    cluster.runFor(SECOND);
+    assertThat(started.get()).hasSize(2);
   }
 
   @Test

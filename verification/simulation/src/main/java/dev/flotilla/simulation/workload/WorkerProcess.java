@@ -9,6 +9,7 @@ import dev.flotilla.client.queue.Attempt;
 import dev.flotilla.client.queue.QueueEvents;
 import dev.flotilla.client.queue.QueueWorker;
 import dev.flotilla.client.queue.StoredJob;
+import dev.flotilla.client.queue.SuspectSlot;
 import dev.flotilla.client.queue.WorkerHost;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.RouterEnvironment;
@@ -48,6 +49,7 @@ final class WorkerProcess implements WorkerHost {
   private final SplittableRandom random;
   private final QueueWorker worker;
   private final boolean hasStuckWatch;
+  private final SuspectSlot suspectSlot = new SuspectSlot();
 
   /** The attempts whose handlers run, and have not been interrupted. */
   private final List<Attempt> running = new ArrayList<>();
@@ -234,6 +236,11 @@ final class WorkerProcess implements WorkerHost {
         after(random.nextLong(500) * MILLIS, () -> complete(attempt));
       }
     };
+  }
+
+  @Override
+  public SuspectSlot suspectSlot() {
+    return suspectSlot;
   }
 
   private void complete(Attempt attempt) {
