@@ -153,7 +153,7 @@ final class Claimer {
 
   private void list(Partition partition) {
     // Threads that become free before the answer share its claim, which costs less than one each.
-    int limit = Math.min(QueueAccess.BATCH, 2 * Math.max(attempts.freeThreads(), lastClaimSize));
+    int limit = Math.min(access.batchSize(), 2 * Math.max(attempts.freeThreads(), lastClaimSize));
     partition.busy = true;
     partition.expected =
         partition.backlogNanos == null ? Math.min(limit, partition.reported.size()) : limit;
@@ -200,7 +200,7 @@ final class Claimer {
     List<Attempt> reserved = jobs.stream().map(job -> attempts.reserve(job, worker)).toList();
     List<Command> ops =
         jobs.stream().flatMap(job -> access.transitions.claim(job, worker).stream()).toList();
-    access.commit(
+    access.commitBatch(
         ops,
         answer -> {
           if (answer instanceof KvAnswer.Committed done && done.results().size() == ops.size()) {

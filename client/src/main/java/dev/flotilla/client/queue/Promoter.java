@@ -53,7 +53,7 @@ final class Promoter {
     dueMillis = NONE;
     access.list(
         access.keys.prefix(JobState.DELAYED, partition),
-        QueueAccess.BATCH,
+        access.batchSize(),
         /* withValues= */ true,
         page -> page.ifPresentOrElse(this::promote, this::retry));
   }
@@ -73,7 +73,7 @@ final class Promoter {
             .findFirst()
             .orElse(page.hasMore() ? now : NONE);
     if (!ops.isEmpty()) {
-      access.commit(
+      access.commitBatch(
           ops,
           answer -> {
             if (answer instanceof KvAnswer.Committed) {

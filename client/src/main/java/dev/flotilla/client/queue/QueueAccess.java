@@ -38,6 +38,7 @@ final class QueueAccess {
   final RandomGenerator random;
   private @Nullable Long warnedNanos;
   private long activeNanos;
+  private int batchSize = BATCH;
   private boolean closed;
 
   /** The first keys below a prefix. There are none only if the prefix has none. */
@@ -110,6 +111,28 @@ final class QueueAccess {
 
   void commit(List<Command> ops, Consumer<KvAnswer> then) {
     send(new KvRequest.Txn(ops), then);
+  }
+
+  /** Returns how many jobs the next {@link #commitBatch} may move. */
+  int batchSize() {
+    return batchSize;
+  }
+
+  /**
+   * Commits two operations for each job. A transaction with more operations than the user may send
+   * in a second never succeeds, so such a refusal halves the later batches.
+   */
+  void commitBatch(List<Command> ops, Consumer<KvAnswer> then) {
+    commit(
+        ops,
+        answer -> {
+          if (answer instanceof KvAnswer.Failed failed
+              && failed.code() == KvAnswer.FailureCode.TOO_LARGE) {
+            int jobs = ops.size() / 2;
+            batchSize = Math.clamp(jobs / 2, 1, batchSize);
+          }
+          then.accept(answer);
+        });
   }
 
   static boolean isConflict(KvAnswer answer) {

@@ -36,6 +36,9 @@ final class MemoryCluster {
   /** A full quota refuses a put unless its transaction also deletes a key. */
   boolean isFull;
 
+  /** A balancer refuses a transaction with more operations than its user may send in a second. */
+  int maxOperations = Integer.MAX_VALUE;
+
   private final TreeMap<ByteString, Entry> entries = new TreeMap<>(RangeOrder.BYTES);
   private final TreeMap<Long, Queue<Runnable>> timers = new TreeMap<>();
   private long revision;
@@ -105,6 +108,9 @@ final class MemoryCluster {
   }
 
   private KvAnswer commit(List<Command> ops) {
+    if (ops.size() > maxOperations) {
+      return KvAnswer.Failed.notApplied(1, 1, KvAnswer.FailureCode.TOO_LARGE, "over the rate");
+    }
     for (int i = 0; i < ops.size(); i++) {
       Command op = ops.get(i);
       Condition condition = CommandOperation.of(op).condition(op);

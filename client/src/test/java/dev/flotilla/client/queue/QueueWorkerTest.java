@@ -251,6 +251,19 @@ final class QueueWorkerTest {
 
   @ParameterizedTest
   @CsvSource({"PT0S", "PT2S"})
+  void aRateLimitBelowOneBatchStopsNoJob(Duration delay) {
+    for (int i = 0; i < 50; i++) {
+      enqueue(5, delay);
+    }
+    cluster.maxOperations = 20;
+    Host worker = new Host();
+
+    cluster.runFor(MINUTE);
+    assertThat(worker.started).hasSize(50);
+  }
+
+  @ParameterizedTest
+  @CsvSource({"PT0S", "PT2S"})
   void aWorkerStartsAlthoughTheJobsHaveFilledTheQuota(Duration delay) {
     enqueue(5, delay);
     cluster.isFull = true;
