@@ -32,9 +32,15 @@ public record Transitions(QueueKeys keys) {
     return makeReady(job, job.record(), job.key().timeMillis());
   }
 
-  /** Gives a waiting job another key, whose time differs by a millisecond. */
+  /**
+   * Gives a job another key. A waiting job's time differs by a millisecond, and a running job gets
+   * a name that is longer than that of any worker.
+   */
   List<Command> rename(StoredJob job) {
     JobKey key = job.key();
+    if (key.state() == JobState.RUNNING) {
+      return move(job, keys.running(key.worker() + "0", key.id()), job.record());
+    }
     long millis = key.timeMillis() + (key.timeMillis() < QueueKeys.MAX_MILLIS ? 1 : -1);
     return move(job, keys.waiting(key.state(), key.id(), millis), job.record());
   }

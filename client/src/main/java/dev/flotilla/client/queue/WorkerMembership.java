@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.lock.KeyLease;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.proto.kv.v1.Command;
 import java.time.Duration;
 import java.util.HexFormat;
@@ -79,19 +80,49 @@ final class WorkerMembership {
         put,
         answer -> {
           if (isQuotaFull(answer)) {
-            access.list(
-                access.keys.waitingJobs(),
-                1,
-                /* withValues= */ true,
-                page ->
-                    page.flatMap(listed -> access.jobsOf(listed).stream().findFirst())
-                        .ifPresentOrElse(
-                            job -> acquireBeside(job, put.message(), then),
-                            () -> then.accept(answer)));
+            findUnownedJob(found ->
+                found.ifPresentOrElse(
+                    job -> acquireBeside(job, put.message(), then), () -> then.accept(answer)));
           } else {
             then.accept(answer);
           }
         });
+  }
+
+  /** Finds a waiting job, or else a running one whose worker has gone. */
+  private void findUnownedJob(Consumer<Optional<StoredJob>> then) {
+    findFirstJob(
+        access.keys.waitingJobs(),
+        waiting -> {
+          if (waiting.isPresent()) {
+            then.accept(waiting);
+          } else {
+            findOrphan(then);
+          }
+        });
+  }
+
+  /** The first running job is enough, because its worker rescues the others if it is alive. */
+  private void findOrphan(Consumer<Optional<StoredJob>> then) {
+    findFirstJob(
+        KeyInterval.ofPrefix(ByteString.copyFromUtf8(access.keys.prefix(JobState.RUNNING))),
+        running ->
+            running.ifPresentOrElse(
+                job ->
+                    access.read(
+                        keyOf(job.key().worker()),
+                        lock ->
+                            then.accept(
+                                lock instanceof KvAnswer.Absent ? running : Optional.empty())),
+                () -> then.accept(running)));
+  }
+
+  private void findFirstJob(KeyInterval range, Consumer<Optional<StoredJob>> then) {
+    access.list(
+        range,
+        1,
+        /* withValues= */ true,
+        page -> then.accept(page.flatMap(listed -> access.jobsOf(listed).stream().findFirst())));
   }
 
   /**

@@ -239,6 +239,22 @@ final class QueueWorkerTest {
   }
 
   @Test
+  void theJobsOfADeadWorkerAreRescuedAlthoughTheyHaveFilledTheQuota() {
+    enqueue(5, Duration.ZERO);
+    Host first = new Host();
+    cluster.runFor(SECOND);
+    cluster.isFull = true;
+    Host second = new Host();
+    cluster.runFor(MINUTE);
+    assertThat(first.started).hasSize(1);
+    assertThat(second.started).isEmpty();
+
+    first.killed = true;
+    cluster.runFor(LEASE.plus(SECOND));
+    assertThat(second.started).hasSize(1);
+  }
+
+  @Test
   void aWorkerWithoutAWatchKeepsListing() {
     Host worker = new Host();
     worker.cannotWatch = true;
