@@ -16,8 +16,10 @@ import dev.flotilla.common.range.KeyInterval;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
-import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
+import java.util.concurrent.SynchronousQueue;
+import java.util.concurrent.ThreadPoolExecutor;
+import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -25,6 +27,7 @@ import org.slf4j.LoggerFactory;
 final class HandlerThreads<T> implements WorkerHost {
   private static final Logger LOG = LoggerFactory.getLogger(Worker.class);
   private static final SuspectSlot SUSPECT_SLOT = new SuspectSlot();
+  private static final int MAX_HUNG_THREADS = 1_000;
 
   final FlotillaClient client;
   final CallOptions options;
@@ -36,7 +39,8 @@ final class HandlerThreads<T> implements WorkerHost {
   /** The worker limits the number of jobs. A handler that ignores its timeout keeps its thread. */
   private final ExecutorService threads;
 
-  HandlerThreads(FlotillaClient client, String queue, Codec<T> codec, JobHandler<T> handler) {
+  HandlerThreads(
+      FlotillaClient client, String queue, Codec<T> codec, JobHandler<T> handler, int maxJobs) {
     this.client = client;
     // The worker retries by itself, and a request for a group that is down holds a thread's place.
     this.options =
@@ -46,12 +50,18 @@ final class HandlerThreads<T> implements WorkerHost {
     this.handler = Objects.requireNonNull(handler);
     ClassLoader loader = Thread.currentThread().getContextClassLoader();
     this.threads =
-        Executors.newCachedThreadPool(task -> {
-          Thread thread =
-              Thread.ofPlatform().daemon().name("flotilla-job-" + queue).unstarted(task);
-          thread.setContextClassLoader(loader);
-          return thread;
-        });
+        new ThreadPoolExecutor(
+            0,
+            maxJobs + MAX_HUNG_THREADS,
+            1,
+            TimeUnit.MINUTES,
+            new SynchronousQueue<>(),
+            task -> {
+              Thread thread =
+                  Thread.ofPlatform().daemon().name("flotilla-job-" + queue).unstarted(task);
+              thread.setContextClassLoader(loader);
+              return thread;
+            });
   }
 
   @Override

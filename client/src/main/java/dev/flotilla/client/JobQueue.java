@@ -139,7 +139,8 @@ public final class JobQueue<T> {
     WorkerSettings settings =
         new WorkerSettings(
             threads, maxAttempts, firstBackoff, maxBackoff, handlerTimeout, Lock.TTL);
-    return Worker.start(new HandlerThreads<>(client, keys.name(), codec, handler), keys, settings);
+    return Worker.start(
+        new HandlerThreads<>(client, keys.name(), codec, handler, threads), keys, settings);
   }
 
   /**

@@ -8,6 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
@@ -90,9 +91,16 @@ final class Attempts {
       giveBack(attempt);
       return;
     }
+    try {
+      attempt.interrupt = access.host.start(attempt);
+    } catch (RejectedExecutionException | OutOfMemoryError e) {
+      // The job is not at fault. The pause keeps this worker from claiming it again at once.
+      access.warn("no thread can be started for a handler, perhaps because others hang: " + e);
+      access.after(QueueAccess.RETRY_NANOS, () -> giveBack(attempt));
+      return;
+    }
     attempt.handlerRuns = true;
     attempt.timeout = access.after(settings.timeout().toNanos(), () -> onTimeout(attempt));
-    attempt.interrupt = access.host.start(attempt);
   }
 
   /** May be called by any thread. */

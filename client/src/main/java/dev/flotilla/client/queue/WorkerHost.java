@@ -23,6 +23,7 @@ public interface WorkerHost {
    * Starts the handler, which calls {@link Attempt#finish} at its end.
    *
    * @return interrupts the handler
+   * @throws java.util.concurrent.RejectedExecutionException when there is no thread for it
    */
   Cancellable start(Attempt attempt);
 

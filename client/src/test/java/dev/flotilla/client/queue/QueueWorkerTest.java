@@ -42,6 +42,7 @@ final class QueueWorkerTest {
     boolean killed;
     boolean cannotWatch;
     boolean isCutOff;
+    boolean lacksThreads;
 
     Host() {
       RouterEnvironment environment =
@@ -83,6 +84,9 @@ final class QueueWorkerTest {
 
     @Override
     public Cancellable start(Attempt attempt) {
+      if (lacksThreads) {
+        throw new OutOfMemoryError("unable to create native thread");
+      }
       started.add(attempt);
       return () -> {};
     }
@@ -252,6 +256,21 @@ final class QueueWorkerTest {
     first.killed = true;
     cluster.runFor(LEASE.plus(SECOND));
     assertThat(second.started).hasSize(1);
+  }
+
+  @Test
+  void jobsForWhichNoThreadStartsReturnWithoutLosingAnAttempt() {
+    enqueue(5, Duration.ZERO);
+    enqueue(5, Duration.ZERO);
+    Host worker = new Host();
+    worker.lacksThreads = true;
+    cluster.runFor(MINUTE);
+    worker.lacksThreads = false;
+
+    cluster.runFor(SECOND);
+    assertThat(worker.started)
+        .map(attempt -> attempt.job().record().attempts())
+        .containsExactly(0, 0);
   }
 
   @Test

@@ -22,6 +22,7 @@ import dev.flotilla.spring.FlotillaWorker;
 import dev.flotilla.system.client.ExitingWorker.Cause;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.Metrics;
+import io.micrometer.core.instrument.Timer;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.time.Duration;
@@ -32,6 +33,7 @@ import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
@@ -244,6 +246,39 @@ final class JobQueueTest extends ClientPaths {
       assertThat(late.join()).hasMessageContaining("no longer has the job");
     }
     assertThat(ann.counter(effects()).get()).isOne();
+  }
+
+  @Test
+  void handlersThatIgnoreTheirTimeoutKeepALimitedNumberOfThreads() {
+    JobQueue<String> queue = newQueue(ann).handlerTimeout(Duration.ofMillis(100)).maxAttempts(999);
+    ann.transact(tx -> {
+      IntStream.range(0, 200).forEach(_ -> queue.enqueue(tx, "hangs"));
+      return null;
+    });
+    AtomicInteger hanging = new AtomicInteger();
+    CompletableFuture<Void> released = new CompletableFuture<>();
+    MeterRegistry registry = new SimpleMeterRegistry();
+    Metrics.addRegistry(registry);
+    try (Worker _ =
+        queue.work(
+            200,
+            _ -> {
+              hanging.incrementAndGet();
+              released.join();
+            })) {
+      Timer returned =
+          registry
+              .get("flotilla.client.jobs")
+              .tags("queue", "shop-" + queues, "outcome", "returned")
+              .timer();
+      await().atMost(TIMEOUT).until(() -> returned.count() > 0 || hanging.get() > 1_200);
+      assertThat(hanging).hasValueLessThanOrEqualTo(1_200);
+      released.complete(null);
+      awaitOnlyDead(0);
+    } finally {
+      released.complete(null);
+      Metrics.removeRegistry(registry);
+    }
   }
 
   @Test
