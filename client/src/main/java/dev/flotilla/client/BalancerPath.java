@@ -163,9 +163,9 @@ record BalancerPath(Balancers balancers, BalancerService service) implements Clu
 
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
-      KeyInterval range, CallOptions options) {
+      KeyInterval range, boolean afterLocks, CallOptions options) {
     return service.currentWatchPosition(
-        range, options, Outcome.Applied::new, KeyResults::notApplied);
+        range, afterLocks, options, Outcome.Applied::new, KeyResults::notApplied);
   }
 
   @Override

@@ -361,13 +361,18 @@ final class ClientRuntime implements AutoCloseable {
    */
   WatchPosition currentPosition(KeyInterval keys, CallOptions options) {
     checkMayBlock();
-    return await(queryPosition(keys, options), options, why -> ClusterPath.positionTimedOut())
+    return await(
+            queryPosition(keys, /* afterLocks= */ false, options),
+            options,
+            why -> ClusterPath.positionTimedOut())
         .orElseThrow();
   }
 
-  /** Like {@link #currentPosition}, without waiting. */
-  CompletableFuture<Outcome<WatchPosition>> queryPosition(KeyInterval keys, CallOptions options) {
-    CompletableFuture<Outcome<WatchPosition>> position = path.currentWatchPosition(keys, options);
+  /** Calls {@link ClusterPath#currentWatchPosition}, and completes by the deadline. */
+  CompletableFuture<Outcome<WatchPosition>> queryPosition(
+      KeyInterval keys, boolean afterLocks, CallOptions options) {
+    CompletableFuture<Outcome<WatchPosition>> position =
+        path.currentWatchPosition(keys, afterLocks, options);
     Runnable giveUp = () -> position.complete(ClusterPath.positionTimedOut());
     RouterEnvironment.Cancellable timeout =
         timer.after(options.timeoutNanos() + GRACE_NANOS, giveUp);

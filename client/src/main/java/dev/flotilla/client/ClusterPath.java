@@ -37,9 +37,14 @@ interface ClusterPath extends PagedScan, AutoCloseable {
   /** Refreshes the groups of {@link #shardedKeys}, and completes with whether that succeeded. */
   CompletableFuture<Boolean> refreshGroups(CallOptions options);
 
-  /** Queries the position of a watch that starts now. Completing the future cancels the query. */
+  /**
+   * Queries the position of a watch that starts now. Completing the future cancels the query.
+   *
+   * @param afterLocks whether to wait for the present locks of transactions, whose writes may have
+   *     been acknowledged but have no events yet
+   */
   CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
-      KeyInterval range, CallOptions options);
+      KeyInterval range, boolean afterLocks, CallOptions options);
 
   /** Returns the outcome of a {@link #currentWatchPosition} query that has timed out. */
   static Outcome<WatchPosition> positionTimedOut() {

@@ -181,14 +181,30 @@ final class DirectPath implements ClusterPath {
 
   @Override
   public CompletableFuture<Outcome<WatchPosition>> currentWatchPosition(
-      KeyInterval range, CallOptions options) {
+      KeyInterval range, boolean afterLocks, CallOptions options) {
     noteUse();
     // Queries every group for its log position, until all responses have the same epoch.
     EpochRound<MvccAnswer> round = watches.queryPositions(options, /* retryFailures= */ false);
     CompletableFuture<Outcome<WatchPosition>> position =
-        round.result().thenApply(DirectPath::currentWatchPosition);
+        round
+            .result()
+            .thenCompose(result -> {
+              Outcome<WatchPosition> found = currentWatchPosition(result);
+              return afterLocks && found instanceof Outcome.Applied && KeyWatches.hasLocks(result)
+                  ? positionAfterLocks(options)
+                  : CompletableFuture.completedFuture(found);
+            });
     var unused = position.thenRun(round::stop);
     return position;
+  }
+
+  private CompletableFuture<Outcome<WatchPosition>> positionAfterLocks(CallOptions options) {
+    return watches
+        .positionAfterLocks(options.timeoutNanos())
+        .thenApply(position ->
+            position
+                .<Outcome<WatchPosition>>map(Outcome.Applied::new)
+                .orElseGet(ClusterPath::positionTimedOut));
   }
 
   private static Outcome<WatchPosition> currentWatchPosition(EpochRound.Result<MvccAnswer> result) {

@@ -74,7 +74,7 @@ final class HandlerThreads<T> implements WorkerHost {
     CompletableFuture<Runnable> close =
         client
             .runtime
-            .queryPosition(keys, options)
+            .queryPosition(keys, /* afterLocks= */ false, options)
             .thenApply(position -> watchFrom(position, keys, listener));
     return () -> {
       var unused = close.thenAccept(Runnable::run);

@@ -65,7 +65,9 @@ public final class ShardedWatch implements AutoCloseable {
         new WatchLag(
             timeoutNanos ->
                 runtime.queryPosition(
-                    keys, new CallOptions(Math.min(timeoutNanos, options.timeoutNanos()), null)),
+                    keys,
+                    /* afterLocks= */ true,
+                    new CallOptions(Math.min(timeoutNanos, options.timeoutNanos()), null)),
             System::nanoTime);
   }
 

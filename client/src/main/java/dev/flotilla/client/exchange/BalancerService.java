@@ -166,12 +166,13 @@ public final class BalancerService implements KvService, MvccService {
   /** Queries the position at which a watch on these keys would start now. */
   public <T> CompletableFuture<T> currentWatchPosition(
       KeyInterval keys,
+      boolean afterLocks,
       CallOptions options,
       Function<WatchPosition, T> found,
       Function<KvAnswer.Failed, T> failed) {
     return send(
             ALL_GROUPS,
-            Call.newBuilder().setPosition(CallFormat.range(keys)),
+            Call.newBuilder().setPosition(CallFormat.range(keys)).setAfterLocks(afterLocks),
             /* isWrite= */ false,
             options)
         .thenApply(answer ->

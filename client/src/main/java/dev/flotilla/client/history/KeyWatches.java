@@ -120,6 +120,26 @@ public final class KeyWatches implements AutoCloseable {
         });
   }
 
+  /**
+   * Finds a position after the events of all acknowledged writes, for which it waits until the
+   * present locks of transactions have ended. Completes with empty after the timeout.
+   */
+  public CompletableFuture<Optional<WatchPosition>> positionAfterLocks(long timeoutNanos) {
+    CompletableFuture<Optional<WatchPosition>> position = new CompletableFuture<>();
+    loop.execute(() ->
+        new WatchBarrier(
+                this,
+                found -> position.complete(Optional.of(positionOf(found))),
+                passed -> position.complete(Optional.empty()))
+            .start(timeoutNanos));
+    return position;
+  }
+
+  /** Returns whether a transaction had a lock when its group answered. */
+  public static boolean hasLocks(EpochRound.Result<MvccAnswer> round) {
+    return WatchBarrier.hasLocksOf(round, round);
+  }
+
   private boolean neverHadSlots(int group) {
     SlotTable slots = layouts.layout().slots();
     return slots.slotCount(group) == 0 && !slots.groupEpochs().containsKey(group);

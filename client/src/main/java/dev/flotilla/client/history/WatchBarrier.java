@@ -58,7 +58,7 @@ final class WatchBarrier {
   }
 
   /** Returns whether a group still has a lock that it may have had at its earlier answer. */
-  private static boolean hasLocksOf(
+  static boolean hasLocksOf(
       EpochRound.Result<MvccAnswer> earlier, EpochRound.Result<MvccAnswer> now) {
     return now.answers().keySet().stream()
         .anyMatch(group -> {

@@ -60,6 +60,7 @@ public final class ExchangeConnection implements StoreConnection, AutoCloseable 
             : service
                 .currentWatchPosition(
                     keys,
+                    /* afterLocks= */ false,
                     options,
                     current -> {
                       position.complete(current);

@@ -88,7 +88,8 @@ record ExchangeCalls(
     try {
       return switch (call.getOpCase()) {
         case DESCRIBE -> CompletableFuture.completedFuture(describe(permit));
-        case POSITION -> watches.position(call.getPosition(), permit, options);
+        case POSITION ->
+            watches.position(call.getPosition(), call.getAfterLocks(), permit, options);
         case BEGIN_DELETION -> beginDeletion(CallFormat.keys(call.getBeginDeletion()), permit);
         case WATCH -> refuse(FailureCode.BAD_REQUEST, "a watch needs a request of its own");
         case KEYSPACE_COMMAND ->

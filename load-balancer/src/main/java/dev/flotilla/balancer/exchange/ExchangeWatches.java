@@ -55,21 +55,26 @@ record ExchangeWatches(KeyFeeds feeds) {
   }
 
   /** Returns the current position in the change history, from which a new watch would start. */
-  CompletableFuture<Answer.Builder> position(KeyRange range, Permit permit, CallOptions options) {
+  CompletableFuture<Answer.Builder> position(
+      KeyRange range, boolean afterLocks, Permit permit, CallOptions options) {
     KeyInterval keys =
         keys(range).orElseThrow(() -> new IllegalArgumentException(INVALID_RANGE_MESSAGE));
     KvAnswer.Failed refused = permit.authorizeWatch(keys);
     if (refused != null) {
       return CompletableFuture.completedFuture(AnswerFormat.encodeKv(refused));
     }
+    Answer.Builder late =
+        AnswerFormat.refusal(FailureCode.TIMEOUT, "not all groups gave their position in time");
+    if (afterLocks) {
+      return feeds
+          .positionAfterLocks(options.timeoutNanos())
+          .thenApply(found -> found.map(position -> update(List.of(), position)).orElse(late));
+    }
     CompletableFuture<Answer.Builder> answer = new CompletableFuture<>();
     KeyWatch watch = feeds.watch(keys, Optional.empty(), new StartPositionListener(answer));
     watch.start();
     return answer
-        .completeOnTimeout(
-            AnswerFormat.refusal(FailureCode.TIMEOUT, "not all groups gave their position in time"),
-            options.timeoutNanos(),
-            TimeUnit.NANOSECONDS)
+        .completeOnTimeout(late, options.timeoutNanos(), TimeUnit.NANOSECONDS)
         .whenComplete((_, _) -> watch.close());
   }
 

@@ -18,6 +18,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
@@ -86,6 +87,11 @@ public final class KeyFeeds implements AutoCloseable {
       EventFilter filter,
       KeyWatch.Listener listener) {
     return watches.watch(range, from, filter, listener);
+  }
+
+  /** See {@link KeyWatches#positionAfterLocks}. */
+  public CompletableFuture<Optional<WatchPosition>> positionAfterLocks(long timeoutNanos) {
+    return watches.positionAfterLocks(timeoutNanos);
   }
 
   /** Adds a subscriber to the group's feed. See {@link EventFeed#add}. */

@@ -12,8 +12,12 @@ import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.http.HttpOptions;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.client.FlotillaClientBuilder;
+import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.routing.RouterOptions;
+import dev.flotilla.common.net.ClusterSecret;
+import dev.flotilla.common.net.Network;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.control.cluster.Installation;
 import dev.flotilla.launcher.cluster.HttpProbe;
 import dev.flotilla.launcher.commands.CommandRun;
@@ -21,7 +25,15 @@ import dev.flotilla.proto.access.v1.AccessTable;
 import dev.flotilla.proto.access.v1.KeyGrant;
 import dev.flotilla.proto.access.v1.Role;
 import dev.flotilla.proto.access.v1.User;
+import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.control.v1.BalancerRecord;
+import dev.flotilla.proto.kv.v1.Attempt;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.Commit;
+import dev.flotilla.proto.kv.v1.Keep;
+import dev.flotilla.proto.kv.v1.Prepare;
+import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.server.config.ProcessCredentials;
 import dev.flotilla.server.layout.FileLayout;
 import dev.flotilla.system.cluster.SmallCluster;
@@ -132,6 +144,46 @@ final class GuardedCluster implements AutoCloseable {
     all.addAll(List.of("-c", cluster.balancer));
     CommandRun run = new CommandRun();
     assertThat(run.run(all.toArray(String[]::new))).as(run::err).isZero();
+  }
+
+  /** Commits a put as a coordinator does that dies before it has released the key's lock. */
+  void commitAndLeaveLocked(String key, String value) throws IOException {
+    ByteString primary = ByteString.copyFromUtf8("ready");
+    Attempt attempt =
+        Attempt.newBuilder()
+            .setBallot(System.currentTimeMillis())
+            .setAnchorSlot(Slots.of(primary))
+            .build();
+    Prepare.Builder prepare = Prepare.newBuilder().setAttempt(attempt).setKeep(Keep.KEEP_OUTCOME);
+    prepare
+        .getPartBuilder()
+        .addPositions(1)
+        .addOpsBuilder()
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8(key))
+        .setValue(ByteString.copyFromUtf8(value));
+    Commit.Builder commit = Commit.newBuilder().setAttempt(attempt).setKeep(Keep.KEEP_OUTCOME);
+    commit.getPartBuilder().addPositions(0).addOpsBuilder().getPutBuilder().setKey(primary);
+    try (Network network =
+            new Network(1).withSecret(ClusterSecret.load(cluster.config.secretFile()));
+        NodeClient node =
+            new NodeClient(
+                cluster.node, NodeClient.Options.of(cluster.config.clusterId()), network)) {
+      commit.addAllLocks(execute(node, Command.newBuilder().setPrepare(prepare)).getLocksList());
+      execute(
+          node,
+          Command.newBuilder().setClientIdLow(attempt.getBallot()).setSeq(1).setCommit(commit));
+    }
+  }
+
+  private static CommandResult execute(NodeClient node, Command.Builder command)
+      throws IOException {
+    Reply reply =
+        node.command(/* group= */ 1, command.build().toByteString(), (int) TIMEOUT.toMillis())
+            .join();
+    CommandResult result = CommandResult.parseFrom(reply.getResult());
+    assertThat(result.getStatus()).as(reply::toString).isEqualTo(Status.STATUS_OK);
+    return result;
   }
 
   /** Stops the node, and leaves the balancers running. */

@@ -113,6 +113,25 @@ final class StoreTest extends ClientPaths {
     }
   }
 
+  @ParameterizedTest(autoCloseArguments = false)
+  @MethodSource("clients")
+  void aCacheKeepsItsBoundAfterATransactionWhoseCoordinatorHasDied(FlotillaClient client)
+      throws IOException {
+    Duration bound = Duration.ofMillis(600);
+    Store<Order> orders = client.store("shop/locked/", JSON);
+    orders.put("1", TEA);
+    try (CachedStore<Order> cached = orders.cached(100, bound)) {
+      await().atMost(TIMEOUT).until(() -> isHit(cached));
+
+      Order milk = new Order("milk", 1);
+      cluster.commitAndLeaveLocked("shop/locked/1", MAPPER.writeValueAsString(milk));
+      long changedNanos = System.nanoTime();
+      await().until(() -> System.nanoTime() - changedNanos > bound.toNanos());
+      assertThat(cached.get("1")).contains(milk);
+      await().atMost(TIMEOUT).until(() -> isHit(cached));
+    }
+  }
+
   @Test
   void aCacheEndsWithThePermissionAndStartsEmptyWhenItReturns() {
     var withGuest = GuardedCluster.table().addUsers(GuardedCluster.user("guest", "reader"));
