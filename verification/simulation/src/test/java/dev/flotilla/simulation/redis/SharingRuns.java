@@ -60,7 +60,8 @@ public final class SharingRuns {
           SharingRuns::batchesThatAwaitTheOutcomeStayApart,
           SharingRuns::aHotKeyIsNotLocked,
           SharingRuns::onlyFrequentRejectionsSuspendSharing,
-          SharingRuns::aBatchDoesNotBackOffForAnothersGroup);
+          SharingRuns::aBatchDoesNotBackOffForAnothersGroup,
+SharingRuns::aSlowGroupDoesNotLengthenTheTimeout);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -102,6 +103,15 @@ public final class SharingRuns {
     pauseBesideBystander(2, 1);
   }
 
+  private void aSlowGroupDoesNotLengthenTheTimeout() {
+    cluster.delayMillis = request -> request.getGroup() == 2 ? 60 : 0;
+    for (int i = 0; i < CROWD; i++) {
+      send(2);
+      resume();
+    }
+    pauseBesideBystander(2, 1);
+  }
+
   private void aStalledBalancerDoesNotLengthenTheTimeout() {
     send(1, 2, 3);
     stallBalancer(/* millis= */ 900);
@@ -119,6 +129,14 @@ public final class SharingRuns {
     IntStream.range(0, CROWD).forEach(_ -> send(1, 2));
     cluster.pass(1);
     pauseBesideBystander(1, 2);
+
+    // If the queue waits for another group, the paused one is not late yet when the wait ends.
+    cluster.delayMillis = request -> request.getGroup() == 3 ? 200 : 0;
+    send(3, 4);
+    resume();
+    IntStream.range(0, CROWD).forEach(_ -> send(3, 4));
+    cluster.pass(1);
+    pauseBesideBystander(4, 2);
   }
 
   private void aStalledBalancerReadsItsRepliesBeforeItAborts() {

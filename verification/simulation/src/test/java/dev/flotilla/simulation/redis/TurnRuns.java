@@ -115,7 +115,7 @@ public final class TurnRuns {
   }
 
   private void oneConflictStartsNoTurns() {
-    cluster.lockUntilResume(keys.getFirst(), /* primaryGroup= */ GROUPS);
+    cluster.lockUntilResume(keys.get(1), /* primaryGroup= */ GROUPS);
     cluster.send(sets(keys), _ -> {});
     cluster.pass(20);
     cluster.resume();
