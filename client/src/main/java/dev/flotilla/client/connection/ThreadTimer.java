@@ -17,6 +17,7 @@ public final class ThreadTimer implements Timer, AutoCloseable {
 
   private static final int WHEEL_BUCKETS = 1_024;
   private static final long TICK_NANOS = 1_000_000L;
+  private static final long FULL_HEAP_PAUSE_NANOS = 100_000_000L;
   private static final Cancellable NO_OP = () -> {};
 
   private final PeriodicTask taskRunner = Tasks.PROCESS.named("timer");
@@ -78,23 +79,43 @@ public final class ThreadTimer implements Timer, AutoCloseable {
 
   private void run() {
     List<Task> due = new ArrayList<>();
+    int started = 0;
     while (true) {
-      long sleepNanos;
-      synchronized (this) {
-        if (closed) {
+      try {
+        while (started < due.size()) {
+          // This allocates, and so comes before the task counts as started.
+          PeriodicTask.Work work = due.get(started).action::run;
+          started++;
+          taskRunner.run(work);
+        }
+        due.clear();
+        started = 0;
+        if (!awaitDue(due)) {
           return;
         }
-        long now = System.nanoTime();
-        wheel.advance(now, due::add);
-        sleepNanos = wheel.nanosToNext(now);
-        wakeNanos = now + sleepNanos;
+      } catch (OutOfMemoryError e) {
+        // An application often recovers from a full heap, but its client cannot without the timer.
+        LockSupport.parkNanos(this, FULL_HEAP_PAUSE_NANOS);
       }
-      if (due.isEmpty()) {
-        LockSupport.parkNanos(this, sleepNanos);
-      }
-      due.forEach(task -> taskRunner.run(task.action::run));
-      due.clear();
     }
+  }
+
+  /** Collects the due tasks, or sleeps if there are none. Returns false after {@link #close}. */
+  private boolean awaitDue(List<Task> due) {
+    long sleepNanos;
+    synchronized (this) {
+      if (closed) {
+        return false;
+      }
+      long now = System.nanoTime();
+      wheel.advance(now, due::add);
+      sleepNanos = wheel.nanosToNext(now);
+      wakeNanos = now + sleepNanos;
+    }
+    if (due.isEmpty()) {
+      LockSupport.parkNanos(this, sleepNanos);
+    }
+    return true;
   }
 
   @Override

@@ -65,6 +65,34 @@ final class ThreadTimerTest {
   }
 
   @Test
+  void theTimerOutlivesAHeapThatIsTooFullToReportAFailure() throws InterruptedException {
+    RuntimeException unreportable =
+        new IllegalStateException() {
+          @Override
+          public String getMessage() {
+            throw new OutOfMemoryError("of the test");
+          }
+        };
+    try (ThreadTimer timer = new ThreadTimer("timer")) {
+      // The timer's thread sets both, so that they are usually due in the same turn.
+      timer.after(
+          0,
+          () -> {
+            timer.after(
+                0,
+                () -> {
+                  ran.add("fails");
+                  throw unreportable;
+                });
+            timer.after(0, last::countDown);
+          });
+
+      assertThat(last.await(30, TimeUnit.SECONDS)).isTrue();
+    }
+    assertThat(ran).containsExactly("fails");
+  }
+
+  @Test
   void closingEndsTheThreadWithoutRunningALaterTask() throws Exception {
     ThreadTimer timer = new ThreadTimer("timer");
     CompletableFuture<Thread> thread = new CompletableFuture<>();
