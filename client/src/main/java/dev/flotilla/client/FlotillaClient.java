@@ -535,7 +535,7 @@ public final class FlotillaClient implements AutoCloseable {
   /**
    * Waits without a time limit for a lock that a transaction can {@linkplain Transaction#require
    * require}. The lock is the sharded key itself, and is unrelated to a {@link Keyspace#lock} of
-   * the same name. Waiters are served in no particular order.
+   * the same name. The threads of one client take turns, but clients have no particular order.
    *
    * {@snippet :
    * try (ShardedLock lock = client.shardedLock("lock/{sku7}")) {

@@ -46,15 +46,18 @@ final class ShardedLockWaiter {
     try (LocalWaiters.Place place =
         runtime.lockWaiters.join(HeldLocks.SHARDED, key, /* rank= */ 0)) {
       while (true) {
+        // A thread that tried before its turn could overtake the others until they time out.
+        Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
+        if (left.isPositive() && !place.isFirstOrElseWait(left)) {
+          continue;
+        }
         try {
           Optional<ShardedLock> lock = tryAcquire();
-          Duration left = timeout.minusNanos(System.nanoTime() - startNanos);
+          left = timeout.minusNanos(System.nanoTime() - startNanos);
           if (lock.isPresent() || !left.isPositive()) {
             return lock;
           }
-          if (place.isFirstOrElseWait(left)) {
-            awaitChange(left.compareTo(POLL) < 0 ? left : POLL);
-          }
+          awaitChange(left.compareTo(POLL) < 0 ? left : POLL);
         } catch (FlotillaException e) {
           inDoubt |= e instanceof UnknownOutcomeException;
           if ((e instanceof NotAppliedException refusal

@@ -15,9 +15,11 @@ import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.RepeatedTest;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -49,12 +51,45 @@ final class LockContentionTest extends ClientPaths {
         .toList();
   }
 
+  /** Returns when the new thread waits, by which time it has its place among the waiters. */
+  private static CompletableFuture<Void> startWaiting(Runnable waiter) {
+    return CompletableFuture.runAsync(
+        waiter,
+        task -> {
+          Thread thread = Thread.ofPlatform().daemon().start(task);
+          await()
+              .atMost(TIMEOUT)
+              .pollInterval(Duration.ofMillis(1))
+              .until(() -> thread.getState() == Thread.State.TIMED_WAITING);
+        });
+  }
+
+  /** A newcomer that tries at once wins only some of its races against the first waiter. */
+  @RepeatedTest(20)
+  void aThreadThatLocksAgainDoesNotOvertakeTheWaitersOfItsClient() {
+    Queue<Integer> turns = new ConcurrentLinkedQueue<>();
+    IntConsumer takeTurn =
+        number -> {
+          try (Lock _ = ann.shardedLock("shop/fair")) {
+            turns.add(number);
+          }
+        };
+    List<CompletableFuture<Void>> waiters;
+    try (Lock _ = ann.shardedLock("shop/fair")) {
+      waiters =
+          IntStream.range(0, 2).mapToObj(i -> startWaiting(() -> takeTurn.accept(i))).toList();
+    }
+    takeTurn.accept(2);
+    waiters.forEach(CompletableFuture::join);
+    assertThat(turns).containsExactly(0, 1, 2);
+  }
+
   @Test
   void aReleaseWakesOneWaiterForAShardedLock() {
     List<CompletableFuture<Void>> waiters;
     try (Lock _ = ann.shardedLock("shop/crowded")) {
-      waiters = start(() -> ann.shardedLock("shop/crowded").close());
-      await().atMost(TIMEOUT).until(() -> requests() > WAITERS);
+      Runnable waiter = () -> ann.shardedLock("shop/crowded").close();
+      waiters = IntStream.range(0, WAITERS).mapToObj(_ -> startWaiting(waiter)).toList();
       assertThat(ann.shardedLock("shop/crowded", Duration.ofMillis(50))).isEmpty();
     }
     waiters.forEach(CompletableFuture::join);
