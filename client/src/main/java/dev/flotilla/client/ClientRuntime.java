@@ -47,12 +47,16 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The connections and threads behind a {@link FlotillaClient}, shared with the clients that {@link
  * FlotillaClient#withTimeout} derives. Traces, sends and awaits requests.
  */
 final class ClientRuntime implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(FlotillaClient.class);
+
   /** How long a blocking call keeps waiting for a response after its deadline. */
   private static final long GRACE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
@@ -132,9 +136,21 @@ final class ClientRuntime implements AutoCloseable {
       network.nextLoop().execute(task);
     } catch (RejectedExecutionException e) {
       if (!closed) {
-        throw e;
+        onLoopEnded();
       }
     }
+  }
+
+  /**
+   * Ends the workers, which would otherwise keep the JVM alive without running any job. The timer
+   * continues, because it reports the loss of locks.
+   */
+  private void onLoopEnded() {
+    closed = true;
+    pending.forEach(Pending::abandon);
+    LOG.error(
+        "The client and its workers are closed, because its event loop has ended, usually after an"
+            + " OutOfMemoryError");
   }
 
   QueueEvents queueEvents(String queue) {
