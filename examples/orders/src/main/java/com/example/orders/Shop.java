@@ -1,5 +1,6 @@
 package com.example.orders;
 
+import static org.springframework.http.HttpStatus.BAD_REQUEST;
 import static org.springframework.http.HttpStatus.CONFLICT;
 import static org.springframework.http.HttpStatus.NOT_FOUND;
 import static org.springframework.http.HttpStatus.PAYMENT_REQUIRED;
@@ -90,6 +91,9 @@ class Shop {
   }
 
   long restock(String sku, int quantity) {
+    if (quantity < 1) {
+      throw new ResponseStatusException(BAD_REQUEST, "a delivery needs a quantity");
+    }
     return client.add(stockKey(sku), quantity);
   }
 

@@ -47,6 +47,13 @@ class OrdersTest {
   }
 
   @Test
+  void aDeliveryCannotLowerTheStock() {
+    assertThat(http.post().uri("/products/{sku}/stock?add=-6", tea)).hasStatus(400);
+
+    assertThat(shop.stock(tea)).isEqualTo(5);
+  }
+
+  @Test
   void aRepeatedOrderIsPlacedOnce() {
     assertThat(order(id, ann, 5)).bodyJson().extractingPath("total").isEqualTo(50_00);
     assertThat(order(id, ann, 5)).hasStatusOk();
@@ -88,8 +95,9 @@ class OrdersTest {
 
     assertThat(order(id, ann, 1)).hasStatusOk();
 
-    await().untilAsserted(() ->
-        assertThat(http.get().uri("/orders/{id}", id)).bodyText().contains("parcel-7"));
+    await()
+        .untilAsserted(
+            () -> assertThat(http.get().uri("/orders/{id}", id)).bodyText().contains("parcel-7"));
   }
 
   @Test

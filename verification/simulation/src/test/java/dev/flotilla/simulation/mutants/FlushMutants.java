@@ -59,7 +59,10 @@ final class FlushMutants {
         ofMoves("flush-pending-in-move", "a slot leaves without its pending tombstone")
             .edit("MoveExecutor", "slots.stream().forEach(state::storePendingTombstone);", ""),
         of("flush-pending-hides-writes", "a tombstone stays pending although its slot is written")
-            .edit("KvState", "takeLockNumber(int slot) { storePendingTombstone(slot);", "takeLockNumber(int slot) {"),
+            .edit(
+                "KvState",
+                "takeLockNumber(int slot) { storePendingTombstone(slot);",
+                "takeLockNumber(int slot) {"),
         of("flush-pending-not-saved", "a restart forgets the pending tombstones")
             .edit("KvState", "locks.flushes().save();", ""),
         ofMoves("flush-during-handover", "a flush locks a group whose slots are frozen")

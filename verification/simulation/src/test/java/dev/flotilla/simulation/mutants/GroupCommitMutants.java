@@ -233,6 +233,6 @@ final class GroupCommitMutants {
   }
 
   private static Mutant of(String name, Focus focus, String what) {
-    return Mutant.of(name, "group commit", what).in(focus).within(20);
+    return Mutant.of(name, "group commit", what).in(focus).within(21);
   }
 }

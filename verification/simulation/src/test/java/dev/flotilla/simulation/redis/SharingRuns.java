@@ -61,7 +61,7 @@ public final class SharingRuns {
           SharingRuns::aHotKeyIsNotLocked,
           SharingRuns::onlyFrequentRejectionsSuspendSharing,
           SharingRuns::aBatchDoesNotBackOffForAnothersGroup,
-SharingRuns::aSlowGroupDoesNotLengthenTheTimeout);
+          SharingRuns::aSlowGroupDoesNotLengthenTheTimeout);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
