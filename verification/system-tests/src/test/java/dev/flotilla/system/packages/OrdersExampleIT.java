@@ -61,7 +61,7 @@ final class OrdersExampleIT {
 
     assertThat(result.out())
         .contains("(v" + boot + ")", "using Java 21")
-        .contains("Tests run: 11, Failures: 0, Errors: 0, Skipped: 0\n");
+        .contains("Tests run: 12, Failures: 0, Errors: 0, Skipped: 0\n");
     EmbeddedServerIT.awaitClassArchive(cache);
   }
 }
