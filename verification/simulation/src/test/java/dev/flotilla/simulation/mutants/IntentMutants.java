@@ -113,10 +113,7 @@ final class IntentMutants {
                 "LargeCommit",
                 "attempt.prepare(writes)",
                 "CompletableFuture.completedFuture(attempt.prepare(writes))"),
-        of(
-                "large-commit-after-abort",
-                Focus.QUIET_LARGE,
-                "a Commit accepts an aborted primary lock")
+        late("large-commit-after-abort", "a Commit accepts an aborted primary lock")
             .edit(
                 "PrimarySteps",
                 "return primary != null && primary.isUndecided()",
