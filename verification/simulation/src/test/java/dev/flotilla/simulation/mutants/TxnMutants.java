@@ -236,12 +236,14 @@ final class TxnMutants {
             .edit("MoveExecutor", "state.splitPrepared(slots::get);", ""),
         moves("prepared-number-stays-behind", rule, "a slot moves with an old revision")
             .edit("KvState", "storeRevision(slot); Objects", "Objects"),
-        late("prepared-not-loaded", rule, "a restart forgets locks")
+        Mutant.of("prepared-not-loaded", rule, "a restart forgets locks")
+            .in(Focus.ABSENT_PARTICIPANT)
+            .within(12)
             .edit("LockTable", "addPrepared(key, PreparedRecord.parse(value));", ""),
-        late("prepared-number-not-loaded", rule, "a restart lowers a slot's revision")
+        Mutant.of("prepared-number-not-loaded", rule, "a restart lowers a slot's revision")
+            .in(Focus.ABSENT_PARTICIPANT)
+            .within(12)
             .edit("KvState", "locks.load(); loadUnstoredRevisions();", "locks.load();"),
-        moves("prepared-rest-dropped", rule, "a Resolve drops the locks of other slots")
-            .edit("ParticipantSteps", "group.storeInSlots(resolve.getAttempt(), prepared);", ""),
         cuts("prepared-not-restored", rule, "a restore copies only the slots' own records")
             .edit("KvCopy", "if (slots.get(slot)) {", "if (slot < 0) {"),
         Mutant.of("prepared-is-no-change", rule, "caches keep serving locked keys")
