@@ -107,7 +107,8 @@ class SecureClusterTest {
   @BeforeAll
   static void start() throws Exception {
     String page = Files.readString(Checkout.ROOT.resolve("docs/operate/security.md"));
-    section = page.substring(page.indexOf("## Three machines"), page.indexOf("## Kubernetes"));
+    section =
+        page.substring(page.indexOf("## Your own cluster file"), page.indexOf("## Kubernetes"));
     Matcher yaml = Pattern.compile("```yaml\n(.*?)```", Pattern.DOTALL).matcher(section);
     assertThat(yaml.find()).isTrue();
     Path file = Files.writeString(temp.resolve("shop.yaml"), here(yaml.group(1)));
