@@ -14,10 +14,11 @@
  *       for a new value of that size. CLIENT NO-TOUCH is refused while a storage quota with
  *       eviction is set, and a quota that is set later counts the reads of all connections. DUMP
  *       does not compress, and RESTORE accepts the payloads of Redis 5 to 8 and of Valkey, except
- *       for module types.
+ *       for module types. Redis 7.0 rejects the DUMP of a stream with a value of exactly 16,378 or
+ *       2,097,146 bytes, which current servers encode differently.
  *   <li><b>Strings.</b> With {@code OVERFLOW SAT}, BITFIELD saturates a value near -2^63 to the
  *       field's minimum, where Redis 7.0 returns the maximum. PFCOUNT does not store its result, so
- *       it needs only read permission.
+ *       it needs only read permission, and is no change for WATCH.
  *   <li><b>Collections.</b> LREM, LPOS and LINSERT read a list from one end up to their last match.
  *       A hash of up to 8 KiB keeps insertion order. SORT with {@code ALPHA} compares bytes, and
  *       SORT needs permission for each key that BY and GET read. A score of -0 is stored as 0.

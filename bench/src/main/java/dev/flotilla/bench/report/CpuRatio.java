@@ -5,7 +5,11 @@ import java.util.Optional;
 
 /**
  * The ratio of two builds' mean CPU time per operation, from paired rounds. Unlike a median, the
- * mean includes rare background work such as compactions.
+ * mean includes rare background work such as compactions, though their full cost shows only after
+ * minutes.
+ *
+ * <p>To see the noise, compare a checkout with its copy. Leaders on fewer nodes make writes
+ * cheaper, so check that both clusters place them alike.
  *
  * @param standardError the standard error of the ratio estimator, which assumes independent rounds
  */

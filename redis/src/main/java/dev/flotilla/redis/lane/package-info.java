@@ -7,6 +7,20 @@
  * LaneBatch} from each idle lane, and starts it once it is admitted. If a batch takes too long, its
  * lane proceeds with the jobs that do not depend on it.
  *
+ * <p>An HSET, for example, takes these steps. Only its connection loop touches a connection.
+ *
+ * <ol>
+ *   <li>The connection loop parses and queues the command ({@code CommandReader}, {@code
+ *       RedisSession}).
+ *   <li>It admits the command, and sends it to the engine loop as a job ({@code
+ *       CommandDispatcher}).
+ *   <li>The job joins the next batch of its lane.
+ *   <li>The batch reads its keys, and runs on copies of them ({@code BatchReader}, {@code
+ *       BatchRun}, {@code HashCommands}).
+ *   <li>Its writes and checks are committed ({@code Committer}).
+ *   <li>The connection loop sends the reply after all earlier ones ({@code ReplyWriter}).
+ * </ol>
+ *
  * <p>A single SET or INCR usually bypasses the lanes ({@code DirectSets}). A {@link
  * dev.flotilla.redis.batch.LargeJob} leaves its lane, and waits in the {@code LargeJobQueue}.
  *

@@ -5,7 +5,18 @@ import java.util.stream.Stream;
 
 /**
  * Mutants that each break one rule of large transactions, as described in {@code
- * dev.flotilla.kv.intent}.
+ * dev.flotilla.kv.intent}. With them, {@code LargeSimulationTest} guards against these hazards of
+ * two-phase locking:
+ *
+ * <ul>
+ *   <li>A key changes or expires between a job's read and its commit.
+ *   <li>A reader, a cache or a count sees half of a transaction.
+ *   <li>A transaction commits after the resolver has dropped some of its locks.
+ *   <li>A late message repeats or undoes a committed write.
+ *   <li>Locks or staged pages remain after an abort.
+ *   <li>A large job deadlocks or starves.
+ *   <li>A move or a restore splits a transaction.
+ * </ul>
  */
 final class IntentMutants {
   private static final int SEEDS = 12;

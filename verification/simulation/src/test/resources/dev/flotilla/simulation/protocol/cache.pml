@@ -7,6 +7,9 @@
  * The key's values only rise. `truth` is the newest that any client may have seen, so a read must
  * not return less than `truth` was when it arrived. Defining WITHOUT as the name of a rule removes
  * that rule.
+ *
+ * The model leaves out expiry, moves, changes of members, reads of several groups, stale and
+ * speculative reads, and the merging of answers between sites.
  */
 mtype = {
   NO_RULE,

@@ -7,6 +7,8 @@
  * Both keys must end with the value of the last commit, and no live balancer may wait forever.
  * Without a fault, no Prepare meets a lock, and no balancer is overtaken. Defining WITHOUT as the
  * name of a rule removes that rule.
+ *
+ * The model leaves out reads, moves and the resolver.
  */
 mtype = {
   NO_RULE,

@@ -4,6 +4,8 @@
  * are in range 1, and key 2 is in range 2. Attempt 0 is the older one.
  *
  * Both must end without a timeout. Defining WITHOUT as the name of a rule removes that rule.
+ *
+ * The model leaves out groups and timeouts.
  */
 mtype = {
   NO_RULE,

@@ -6,6 +6,8 @@
  *
  * `truth` is the database as clients must see it: a flush empties it at the commit point.
  * Defining WITHOUT as the name of a rule removes that rule.
+ *
+ * The model leaves out listings, counters, quotas, watches and concurrent flushes.
  */
 mtype = {
   NO_RULE,

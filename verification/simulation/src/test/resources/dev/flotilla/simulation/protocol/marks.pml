@@ -7,6 +7,8 @@
  * An EXEC that succeeds must not follow a creation. One that fails must follow a creation, a lost
  * mark or a restore. The group has room for two marks, and loses only its oldest. Defining WITHOUT
  * as the name of a rule removes that rule.
+ *
+ * The model leaves out Raft, the steps of a move, and keys that share a mark.
  */
 mtype = {
   NO_RULE,

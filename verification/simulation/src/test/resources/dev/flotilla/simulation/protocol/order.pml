@@ -5,6 +5,8 @@
  * (dev.flotilla.redis.runtime.TimedOutWrites). Of two pipelines that each set a flag and read the
  * other's, one sees a flag. A key that a read has found expired stays absent, although a PERSIST
  * may be uncommitted. Defining WITHOUT as the name of a rule removes that rule.
+ *
+ * The model leaves out Raft and moves.
  */
 mtype = {
   NO_RULE,

@@ -8,6 +8,8 @@
  * `truth` is the database as clients must see it. A key that is due leaves it when somebody first
  * sees the key absent. The holder's listing must be the truth when it begins to release the lock,
  * or at its Commit if it publishes. Defining WITHOUT as the name of a rule removes that rule.
+ *
+ * The model leaves out infixes.
  */
 mtype = {
   NO_RULE,

@@ -6,6 +6,8 @@
  *
  * No new lock may overtake what an earlier one has refused. Defining WITHOUT as the name of a rule
  * removes that rule.
+ *
+ * The model leaves out several groups and changes of leader.
  */
 mtype = {
   PAUSE_FOLLOWS_REFUSAL,

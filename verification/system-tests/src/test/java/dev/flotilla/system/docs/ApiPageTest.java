@@ -80,8 +80,8 @@ final class ApiPageTest {
         """
         # Routes of a balancer
 
-        This reference lists every route, and is generated from `/openapi.yaml`. [The HTTP API](../develop/http.md) has examples, the
-        permissions that each route needs, and the routes of a node.
+        This reference lists every route, and is generated from `/openapi.yaml`. [The HTTP API](../develop/http.md) has examples and the
+        routes of a node.
 
         %s
         | route | what it does |
