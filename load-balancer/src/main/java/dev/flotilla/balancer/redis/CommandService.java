@@ -75,7 +75,7 @@ final class CommandService {
             // The cluster's value size limit, or the lowest possible one until it is known.
             host.admission()::conservativeMaxValueBytes,
             LargeJobOptions.DEFAULT
-                .withRemainingQuota(host.quotas()::remainingBytes)
+                .withQuotaUsage(host.quotas()::usage)
                 .withValueSizes(ValueSizes.upTo(host.admission().limits().maxRedisValueBytes())),
             clients.metrics());
     if (host.membership() != null) {

@@ -3,6 +3,7 @@ package dev.flotilla.balancer.view;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaCopy;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.quota.QuotaStatus;
@@ -72,17 +73,14 @@ public final class QuotaWatch implements AutoCloseable {
     return statuses;
   }
 
-  /**
-   * Returns the bytes that each quota can still accept as of the last poll, keyed by prefix.
-   * Evictable keys count as free space.
-   */
-  public Map<ByteString, Long> remainingBytes() {
-    Map<ByteString, Long> remainingBytes = new LinkedHashMap<>();
+  /** Returns the quotas' usage as of the last poll, keyed by prefix. */
+  public Map<ByteString, QuotaUsage> usage() {
+    Map<ByteString, QuotaUsage> usage = new LinkedHashMap<>();
     statuses.forEach(quota ->
-        remainingBytes.put(
+        usage.put(
             ByteString.copyFromUtf8(quota.prefix()),
-            quota.effectiveLimitBytes() - quota.unevictableBytes()));
-    return remainingBytes;
+            new QuotaUsage(quota.effectiveLimitBytes(), quota.unevictableBytes())));
+    return usage;
   }
 
   /** Returns the number of keys that quotas under this prefix evicted, even removed quotas. */

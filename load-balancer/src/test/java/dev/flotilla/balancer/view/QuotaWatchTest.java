@@ -28,6 +28,8 @@ import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 final class QuotaWatchTest implements GroupCalls {
   private static final ByteString PREFIX = ByteString.copyFromUtf8("t/");
@@ -122,6 +124,19 @@ final class QuotaWatchTest implements GroupCalls {
     assertThat(findings())
         .containsExactly(
             "the quota on 't/': at least 80 % of it are used; delete keys, or raise it");
+  }
+
+  @ParameterizedTest
+  @CsvSource({"1, 256", "100, 1000"})
+  void theCeilingIsTenTimesTheLimitButAtLeast256MiB(long limitMiB, long ceilingMiB) {
+    usedBytes = (ceilingMiB << 20) - 1;
+    set(Quota.newBuilder().setPrefix(PREFIX).setBytes(limitMiB << 20).build());
+    assertThat(watch.usage().values()).singleElement().matches(usage -> !usage.isAtCeiling());
+
+    usedBytes++;
+    timers.remove().run();
+
+    assertThat(watch.usage().values()).singleElement().matches(usage -> usage.isAtCeiling());
   }
 
   @Test

@@ -2,7 +2,6 @@ package dev.flotilla.redis.batch;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
-import dev.flotilla.redis.quota.QueueFlows;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
@@ -30,12 +29,6 @@ final class FullQuotas {
 
   private record Rejection(QuotaState state, long nanos) {}
 
-  /**
-   * Detects elements that cycle among queues. Such moves drain nothing, so unlike other moves out
-   * of a queue, they may add only a little data.
-   */
-  final QueueFlows flows;
-
   /** The latest rejection for each quota prefix, oldest first. */
   private final LinkedHashMap<ByteString, Rejection> rejections = new LinkedHashMap<>();
 
@@ -43,7 +36,6 @@ final class FullQuotas {
 
   FullQuotas(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.flows = new QueueFlows(nanoTime);
   }
 
   /** Returns the prefix of the quota that rejected a commit, or null if none did. */

@@ -126,10 +126,10 @@ public final class LargeJob {
     fullQuotas = new LinkedHashMap<>(before);
     context
         .largeJobOptions
-        .remainingQuota()
+        .quotaUsage()
         .get()
-        .forEach((prefix, remainingBytes) -> {
-          if (writes.addedBytes(prefix) > Math.max(remainingBytes, TxnLimits.MAX_BYTES)) {
+        .forEach((prefix, usage) -> {
+          if (writes.addedBytes(prefix) > Math.max(usage.remainingBytes(), TxnLimits.MAX_BYTES)) {
             fullQuotas.put(prefix, QuotaState.OVERFULL);
           }
         });

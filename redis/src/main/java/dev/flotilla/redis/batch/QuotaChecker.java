@@ -3,6 +3,7 @@ package dev.flotilla.redis.batch;
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.QuotaLimits;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.redis.batch.FullQuotas.QuotaState;
 import dev.flotilla.redis.command.CommandFlag;
@@ -51,8 +52,12 @@ final class QuotaChecker {
    * would admit it however much it adds.
    */
   void recordCommand(CommandSpec command, BatchWorkspace workspace, WriteBuffer.Savepoint start) {
-    if (!fullQuotas.isEmpty() && command.has(CommandFlag.ALLOWED_ON_FULL_DISK)) {
-      JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
+    if (fullQuotas.isEmpty()) {
+      return;
+    }
+    JobGrowth growth = growthByJob.computeIfAbsent(workspace.job, _ -> new JobGrowth());
+    growth.recordCommand(command);
+    if (command.has(CommandFlag.ALLOWED_ON_FULL_DISK)) {
       workspace.writes.forEachChange(
           start,
           (key, before) -> {
@@ -96,9 +101,11 @@ final class QuotaChecker {
             growth.add(prefix, key.name, itemOf(key, before), unread, itemOf(key, key.version));
           }
         });
-    // A job that takes elements from a work queue may add data, because the queue eventually
-    // empties. That does not hold if the elements move in a cycle, which "flows" detects.
-    ByteString rejectingQuota = growth.rejectingQuota(workspace.context.fullQuotas.flows);
+    ByteString rejectingQuota =
+        growth.rejectingQuota(prefix -> {
+          QuotaUsage usage = workspace.context.largeJobOptions.quotaUsage().get().get(prefix);
+          return usage != null && usage.isAtCeiling();
+        });
     if (rejectingQuota != null) {
       rejectedJobs.merge(rejectingQuota, 1, Integer::sum);
       throw LimitExceeded.ofQuota(EngineErrors.outOfMemory(QuotaLimits.reason(rejectingQuota)));

@@ -2,6 +2,7 @@ package dev.flotilla.redis.quota;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.common.size.KeyBytes;
 import dev.flotilla.proto.kv.v1.QuotaGrowth;
 import dev.flotilla.redis.command.CommandGroup;
@@ -16,34 +17,25 @@ import java.util.LinkedHashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Tracks how much data one job (a command, a MULTI or a script) adds, and decides whether a full
- * storage quota (a size limit on a key prefix) rejects it. The rules let the workers of a task
- * queue keep draining it while producers are rejected.
+ * storage quota (a size limit on a key prefix) rejects it.
  *
- * <p>A job that adds no bytes is always accepted. So is a job that consumes from a queue under the
- * quota, whatever else it stores: producers are rejected, so the amount to consume is finite. Any
- * other removal, such as trimming a list after pushing to it, can be repeated indefinitely. Such a
- * removal therefore permits growth only until the quota is <i>overfull</i> (at 1.5 times its
- * limit).
- *
- * <p>Moving elements around a cycle of queues ({@link QueueFlows}) can also be repeated
- * indefinitely. But retrying a failed task is such a cycle, so a move within a cycle may still add
- * a little data per element, for the worker's bookkeeping.
+ * <p>A job that adds no bytes is always accepted. A job that also removes something may add bytes
+ * until the quota is <i>overfull</i>, at 1.5 times its limit. A {@linkplain #isWorkerStep worker's
+ * step} may add bytes up to the quota's {@linkplain QuotaUsage#isAtCeiling ceiling}, so that a
+ * queue drains while its producers are rejected. Steps need that bound too, because nothing in one
+ * step tells a task that finishes from one that is retried for ever.
  */
 public final class JobGrowth {
   /** The categories in Redis's manual whose commands remove whole keys rather than elements. */
   private static final Set<CommandGroup> WHOLE_KEY_GROUPS =
       EnumSet.of(CommandGroup.GENERIC, CommandGroup.STRING, CommandGroup.SERVER);
 
-  /** The bytes that a job may add for each element that it moves within a cycle of queues. */
-  private static final int BOOKKEEPING_BYTES = 2 << 10;
-
-  /** The maximum number of source queues examined per job, because each costs a graph search. */
-  private static final int MAX_SOURCES = 16;
-
+  /** A lock is a string with a TTL, and of at most this size. */
   private static final int MAX_LOCK_BYTES = 256;
 
   private boolean hasRemovals;
@@ -57,23 +49,28 @@ public final class JobGrowth {
   /** The storage overhead that reordering has added to each key, as by splitting a page. */
   private final Map<ByteString, Long> reorderedBytes = new LinkedHashMap<>();
 
-  /** Whether the job has deleted a short string with a TTL, as a worker releases a task's lock. */
   private boolean releasesLock;
+
+  /** Whether the job has run a command on a list or a sorted set, even one without effect. */
+  private boolean usesQueue;
 
   /** The changes, indexed by the quota's key prefix and then by key. */
   private final Map<ByteString, Map<ByteString, Change>> changes = new LinkedHashMap<>();
 
   /** The job's net change to one key. Negative numbers mean that it removed more than it added. */
   private record Change(@Nullable Item after, long keys, long bytes, long elements) {
-    /** Returns whether the key is a string that has grown and is neither a lock nor a counter. */
-    boolean storesValue() {
-      return bytes > 0
-          && after != null
-          && after.type().isString()
-          && !isLock(after)
-          && (after.value().size() > MAX_LOCK_BYTES
-              || !after.value().toStringUtf8().matches("\\d{1,19}"));
+    /** Returns whether the change can neither have enqueued a task nor stored a plain value. */
+    boolean isBookkeeping() {
+      return after == null
+          || bytes <= 0
+          || isLock(after)
+          || after.type() == KeyType.SET
+          || after.type() == KeyType.HASH;
     }
+  }
+
+  public void recordCommand(CommandSpec command) {
+    usesQueue |= command.group() == CommandGroup.LIST || command.group() == CommandGroup.SORTED_SET;
   }
 
   /** Records the effect on a key of a command that can free space. A null item is absent. */
@@ -114,35 +111,25 @@ public final class JobGrowth {
       long unreadBytes,
       @Nullable Item after) {
     long keys = (after == null ? 0 : 1) - (before == null ? 0 : 1);
-    long bytes =
-        bytesOf(after) - bytesOf(before) - unreadBytes - reorderedBytes.getOrDefault(key, 0L);
+    long bytes = bytesOf(after) - bytesOf(before) - unreadBytes;
     changes
         .computeIfAbsent(prefix, _ -> new LinkedHashMap<>())
         .put(key, new Change(after, keys, bytes, lengthOf(after) - lengthOf(before)));
   }
 
   /** Returns the prefix of the first quota that rejects the job, or null if it is accepted. */
-  public @Nullable ByteString rejectingQuota(QueueFlows flows) {
+  public @Nullable ByteString rejectingQuota(Predicate<ByteString> isAtCeiling) {
     for (var quota : changes.entrySet()) {
       Map<ByteString, Change> keyChanges = quota.getValue();
-      exemptRecovery(keyChanges);
       QuotaGrowth growth = sumOf(keyChanges);
-      // isWorkerStep comes first, because it must also record the moves that add no bytes.
-      if (!isWorkerStep(keyChanges, growth, flows)
-          && QuotaRules.addsBytes(growth)
-          && !QuotaRules.onlyRenames(growth)) {
-        return quota.getKey();
+      if (QuotaRules.addsBytes(growth) && !QuotaRules.onlyRenames(growth)) {
+        boolean mayGrow = isWorkerStep(keyChanges) || onlyReorders(keyChanges.keySet(), growth);
+        if (!mayGrow || isAtCeiling.test(quota.getKey())) {
+          return quota.getKey();
+        }
       }
     }
     return null;
-  }
-
-  private static void exemptRecovery(Map<ByteString, Change> keyChanges) {
-    RecoveryKeys.guardedBy(
-            keyChanges.entrySet().stream()
-                .filter(entry -> isLock(entry.getValue().after))
-                .map(Map.Entry::getKey))
-        .forEach(keyChanges::remove);
   }
 
   private static QuotaGrowth sumOf(Map<ByteString, Change> keyChanges) {
@@ -154,34 +141,27 @@ public final class JobGrowth {
     return sum.build();
   }
 
-  /** Returns whether the job drains a queue, or adds only bookkeeping data within a cycle. */
-  private boolean isWorkerStep(
-      Map<ByteString, Change> keyChanges, QuotaGrowth growth, QueueFlows flows) {
-    Set<ByteString> targets = new LinkedHashSet<>();
-    keyChanges.forEach((key, change) -> {
-      if (change.elements > 0 || (change.elements == 0 && shortened.contains(key))) {
-        targets.add(key);
-      }
-    });
-    boolean drains = false;
-    int sources = 0;
-    long allowedBytes = 0;
-    for (var entry : keyChanges.entrySet()) {
-      Change change = entry.getValue();
-      boolean isShorter = change.elements < 0 && shortened.contains(entry.getKey());
-      if ((isShorter || consumedStreams.contains(entry.getKey())) && sources++ < MAX_SOURCES) {
-        drains |= !flows.addAndFindCycle(entry.getKey(), targets);
-      }
-      if (isShorter) {
-        // The changes are negative, so this raises the allowance. The removed bytes count twice,
-        // because the elements may move to a sorted set, which stores each in two trees.
-        allowedBytes -= BOOKKEEPING_BYTES * change.elements + 2 * change.bytes;
-      }
-    }
-    // A worker that ends an attempt at a task stores a result or a stack trace of any size.
-    boolean endsAttempt = releasesLock && shortened.stream().anyMatch(keyChanges::containsKey);
-    boolean fits = endsAttempt || growth.getNameBytes() + growth.getContentBytes() <= allowedBytes;
-    return drains || (fits && keyChanges.values().stream().noneMatch(Change::storesValue));
+  private boolean onlyReorders(Set<ByteString> keys, QuotaGrowth growth) {
+    long overhead = keys.stream().mapToLong(key -> reorderedBytes.getOrDefault(key, 0L)).sum();
+    return growth.getNameBytes() + growth.getContentBytes() <= overhead;
+  }
+
+  /**
+   * Returns whether the job takes from a queue, or uses one under a lock and enqueues nothing.
+   * Workers do the latter to claim a task that they have popped, and to find those of dead workers.
+   */
+  private boolean isWorkerStep(Map<ByteString, Change> keyChanges) {
+    return keyChanges.entrySet().stream().anyMatch(e -> takesFrom(e.getKey(), e.getValue()))
+        || (usesQueue
+            && keyChanges.values().stream().anyMatch(change -> isLock(change.after))
+            && keyChanges.values().stream().allMatch(Change::isBookkeeping));
+  }
+
+  private boolean takesFrom(ByteString key, Change change) {
+    // A producer that pushes and trims leaves its list as long as it was. So does a worker that
+    // puts one task back and takes the next, but that worker releases the first task's lock.
+    return (shortened.contains(key) && (change.elements < 0 || releasesLock))
+        || (consumedStreams.contains(key) && change.elements <= 0);
   }
 
   private static boolean isLock(@Nullable Item item) {

@@ -1,6 +1,7 @@
 package dev.flotilla.redis.runtime;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.redis.view.ValueSizes;
 import java.util.Map;
 import java.util.function.Supplier;
@@ -13,14 +14,14 @@ import java.util.function.Supplier;
  * @param maxOrdinaryRecords the number of keys and B+tree pages in a commit above which a job
  *     counts as large, even if it would fit an ordinary transaction
  * @param recordsPerLogEntry the number of keys or pages per step, which is one Raft log entry
- * @param remainingQuota supplies the remaining bytes of each storage quota, by key prefix; may be
- *     called from any thread
+ * @param quotaUsage supplies the usage of each storage quota, by key prefix; may be called from any
+ *     thread
  * @param valueSizes the configured sizes of values, which the cluster may restrict
  */
 public record LargeJobOptions(
     int maxOrdinaryRecords,
     int recordsPerLogEntry,
-    Supplier<Map<ByteString, Long>> remainingQuota,
+    Supplier<Map<ByteString, QuotaUsage>> quotaUsage,
     ValueSizes valueSizes) {
   public static final LargeJobOptions DEFAULT = new LargeJobOptions(Integer.MAX_VALUE, 400);
 
@@ -28,11 +29,11 @@ public record LargeJobOptions(
     this(maxOrdinaryRecords, recordsPerLogEntry, Map::of, ValueSizes.INLINE);
   }
 
-  public LargeJobOptions withRemainingQuota(Supplier<Map<ByteString, Long>> remaining) {
-    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remaining, valueSizes);
+  public LargeJobOptions withQuotaUsage(Supplier<Map<ByteString, QuotaUsage>> usage) {
+    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, usage, valueSizes);
   }
 
   public LargeJobOptions withValueSizes(ValueSizes sizes) {
-    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, remainingQuota, sizes);
+    return new LargeJobOptions(maxOrdinaryRecords, recordsPerLogEntry, quotaUsage, sizes);
   }
 }

@@ -6,14 +6,19 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.QuotaRule;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.runtime.LargeJobOptions;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.regex.Pattern;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
@@ -69,7 +74,11 @@ final class FullQuotaTest {
         "XREADGROUP GROUP workers ann STREAMS stream >;XCLAIM stream workers bob 0 1;XACK stream workers 1",
         "MULTI;LPOP list;HSET job result done;EXEC",
         "EVAL \"redis.call('incr', 'id') redis.call('lpop', 'list')\" 0",
-        "MULTI;SET q:stalled-check 1700000000000 PX 30000;SADD q:stalled 1 2;EXEC",
+        "MULTI;SET check 1700000000000 PX 30000;LRANGE list 0 -1;SADD suspects a b c;EXEC",
+        "MULTI;SET check 1700000000000 PX 30000;LRANGE absent 0 -1;EXEC",
+        "RPOPLPUSH list active;MULTI;SET lock token PX 30000;ZREM zset c;HSET hash began 1;EXEC",
+        "MULTI;DEL text;RPOP list;LPUSH list d;COPY large trace;EXEC",
+        "HEXPIRE hash 100 FIELDS 1 a",
         "PUBLISH news 1;EVAL 'return 1' 0",
         "SELECT 1;RPUSH list d;SELECT 0"
       })
@@ -113,6 +122,12 @@ final class FullQuotaTest {
         "COPY list other",
         "SADD q:stalled 1",
         "MULTI;SET q:stalled-check 1 PX 30000;SADD other 1;EXEC",
+        "SET session 1 PX 30000",
+        "MULTI;LLEN list;SADD other 1;EXEC",
+        "MULTI;SET unique 1 PX 30000;LLEN list;RPUSH list d;EXEC",
+        "MULTI;SET unique 1 PX 30000;ZADD zset 3 c;HSET job data 1;EXEC",
+        "MULTI;SET unique 1 PX 30000;LLEN list;XADD stream * a 1;EXEC",
+        "MULTI;SET unique 1 PX 30000;LLEN list;SET new 1;EXEC",
         "XADD stream MAXLEN 2 3 a longer",
         "MULTI;EXPIRE list 5;HDEL hash absent;DEL absent;RPUSH list d;EXEC",
         "MULTI;SELECT 1;SET other 1;SELECT 0;SET new 1;EXEC",
@@ -159,31 +174,95 @@ final class FullQuotaTest {
         .toList();
   }
 
+  /** Overfills the quota, and reports usage that is {@code room} bytes below its ceiling. */
+  private RedisFixture.Client connectBelowCeiling(long room) {
+    overfill(redis);
+    long limit = 1L << 30;
+    long ballast = 10 * limit - room - redis.groups.quotaBytes();
+    redis.largeJobs =
+        redis.largeJobs.withQuotaUsage(() ->
+            Map.of(
+                ByteString.copyFromUtf8(PREFIX),
+                new QuotaUsage(limit, ballast + redis.groups.quotaBytes())));
+    return redis.addBalancer().connect();
+  }
+
   @ParameterizedTest
   @ValueSource(
       strings = {
         "MULTI;RPOPLPUSH list b;SET x# data;EXEC;MULTI;RPOPLPUSH b list;SET y# data;EXEC",
         "MULTI;RPOPLPUSH list b;SET x# data;EXEC;RPOPLPUSH b c;RPOPLPUSH c list",
         "MULTI;RPOPLPUSH list b;COPY long x#;EXEC;RPOPLPUSH b list",
-        "MULTI;RPOPLPUSH list b;COPY large x#;EXPIRE x# 1000;EXEC;RPOPLPUSH b list"
+        "MULTI;RPOPLPUSH list b;COPY large x#;EXPIRE x# 1000;EXEC;RPOPLPUSH b list",
+        "MULTI;RPOPLPUSH list b;SET lock 1 EX 30;EXEC;MULTI;DEL lock;RPOPLPUSH b list;COPY long x#;EXEC",
+        "MULTI;SET x# 1 EX 30;LLEN list;EXEC"
       })
-  void movingElementsBetweenListsDoesNotBypassAnOverfullQuota(String lines) {
-    RedisFixture overfull = overfull();
-    assertThat(repeat(redis, 10, lines)).doesNotContain(OOM);
-    assertThat(repeat(overfull, 10, lines)).contains(OOM);
-    assertThat(overfull.run("EXISTS x4 y4 x10 y10")).isEqualTo(Reply.ZERO);
+  void stepsThatRepeatForEverStopAtTheCeiling(String lines) {
+    RedisFixture.Client worker = connectBelowCeiling(100);
+
+    for (int i = 1; i <= 30; i++) {
+      worker.pipeline(lines.replace("#", "" + i).split(";"));
+    }
+
+    assertThat(redis.run("EXISTS x1")).isEqualTo(Reply.ONE);
+    assertThat(redis.run("EXISTS x20 y20 x30 y30")).isEqualTo(Reply.ZERO);
   }
 
   @Test
-  void oneRetriedJobDoesNotStopItsQueueForGood() {
+  void deletingResultsAtTheCeilingLetsWorkersGoOn() {
+    RedisFixture.Client worker = connectBelowCeiling(0);
+    String[] finish = {"MULTI", "RPOPLPUSH list done", "SET result data", "EXEC"};
+    assertThat(worker.pipeline(finish)).endsWith(OOM);
+
+    assertThat(worker.run("DEL large")).isEqualTo(Reply.ONE);
+
+    assertThat(worker.pipeline(finish)).doesNotContain(OOM);
+  }
+
+  /** The groups' own count is the oracle. Key names are equally long, because renames may grow. */
+  @ParameterizedTest
+  @ValueSource(longs = {1, 2, 3})
+  void noRandomTransactionAddsBytesAtTheCeiling(long seed) {
+    String[] commands =
+        ("RPOPLPUSH l# l#;RPOPLPUSH long l#;RPOPLPUSH l# long;RPUSH l# $;LPOP l#;LTRIM l# 0 3;"
+                + "LRANGE l# 0 -1;ZADD z# # $;ZPOPMIN z#;SADD s# $;SPOP s#;HSET h# f# $;HDEL h# f#;"
+                + "HEXPIRE h# 900 FIELDS 1 f#;SET k# 1 EX 900;DEL k#;APPEND v# $;RENAME v# v#;"
+                + "XADD stream * a $;XREADGROUP GROUP workers c# COUNT 1 STREAMS stream >;"
+                + "XAUTOCLAIM stream workers c# 0 0;XACK stream workers #;XTRIM stream MAXLEN 5")
+            .split(";");
+    Random random = new Random(seed);
+    long ceiling = redis.groups.quotaBytes() + 3_000;
+    RedisFixture.Client client = connectBelowCeiling(3_000);
+    int atCeiling = 0;
+
+    for (int i = 0; i < 300; i++) {
+      List<String> lines = new ArrayList<>(List.of("MULTI", "EXEC"));
+      for (int left = random.nextInt(1, 5); left > 0; left--) {
+        lines.add(
+            1,
+            Pattern.compile("#")
+                .matcher(commands[random.nextInt(commands.length)])
+                .replaceAll(_ -> "" + random.nextInt(1, 4))
+                .replace("$", "v".repeat(random.nextInt(1, 1_000))));
+      }
+      long before = redis.groups.quotaBytes();
+      client.pipeline(lines.toArray(String[]::new));
+      assertThat(redis.groups.quotaBytes())
+          .as("%s", lines)
+          .isLessThanOrEqualTo(before < ceiling ? ceiling + 10_000 : before);
+      atCeiling += before < ceiling ? 0 : 1;
+    }
+
+    assertThat(atCeiling).isGreaterThan(50);
+  }
+
+  @Test
+  void oneRetriedJobDoesNotStopItsQueue() {
     RedisFixture overfull = overfull();
     repeat(overfull, 2, "RPOPLPUSH long active;RPOPLPUSH active long");
-    String take = "MULTI;RPOPLPUSH long active;COPY large worker#;EXEC";
-    assertThat(repeat(overfull, 1, take)).contains(OOM);
 
-    overfull.advance(Duration.ofSeconds(11));
-
-    assertThat(repeat(overfull, 10, take)).doesNotContain(OOM);
+    assertThat(repeat(overfull, 10, "MULTI;RPOPLPUSH long active;COPY large worker#;EXEC"))
+        .doesNotContain(OOM);
     assertThat(overfull.run("COPY large more")).isEqualTo(OOM);
   }
 

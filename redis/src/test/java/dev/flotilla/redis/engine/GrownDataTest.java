@@ -3,6 +3,7 @@ package dev.flotilla.redis.engine;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.operation.QuotaUsage;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.redis.engine.RedisFixture.Client;
 import dev.flotilla.redis.resp.Reply;
@@ -189,8 +190,8 @@ class GrownDataTest {
   void aCopyMustFitTheRoomOfItsQuota() {
     fill("RPUSH list", 10_000, GrownDataTest::job);
     redis.largeJobs =
-        redis.largeJobs.withRemainingQuota(
-            () -> Map.of(ByteString.copyFromUtf8("redis/0/"), 1L << 20));
+        redis.largeJobs.withQuotaUsage(
+            () -> Map.of(ByteString.copyFromUtf8("redis/0/"), new QuotaUsage(1L << 20, 0)));
     Client client = redis.addBalancer().connect();
 
     assertThat(ReplyText.of(client.run("COPY list copy"))).contains("OOM");
