@@ -8,16 +8,19 @@ public enum Account {
   REQUESTS(Kind.TRANSIENT),
   /** What ordinary Redis commands read and compute. */
   COMMANDS(Kind.TRANSIENT),
-  /** Redis commands and replies that are too large for the two accounts above. */
+  /** Large Redis commands and replies, and the request that has the {@link Reserve}. */
   LARGE(Kind.TRANSIENT),
-  /** Large responses to etcd's ranges. */
+  /** Responses to etcd's ranges that have grown in the {@link Reserve}. */
   RANGES(Kind.TRANSIENT),
-  /** Redis replies and small commands that found no room in their caller's share of requests. */
+  /** Redis replies that found no room in their caller's share of requests. */
   OVERDRAFT(Kind.URGENT),
   /** Events on their way to watchers and subscribers, each counted once. */
   EVENTS(Kind.URGENT),
   /** Connections, with their small requests and replies. */
   CONNECTIONS(Kind.URGENT),
+  /** Small requests of HTTP and etcd in flight, and status queries. */
+  OPERATIONS(Kind.URGENT),
+  /** Watches and other long-lived calls. */
   WATCHES(Kind.LASTING),
   SUBSCRIPTIONS(Kind.LASTING),
   RECORD_CACHE(Kind.CACHE),

@@ -14,8 +14,12 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   /** The share of a caller in a small pool, which fits the largest request of any protocol. */
   private static final long MIN_SHARE_BYTES = 32 * MIB;
 
-  /** The memory of the largest response, a transaction's, as received and as forwarded. */
-  private static final long RESPONSE_BYTES = 9 * MIB;
+  /**
+   * What a request that is still growing, or has yet to run, leaves free in {@link
+   * Account#REQUESTS} and in its caller's share. Responses and small commands then need not wait
+   * for it, nor for the {@link Reserve}.
+   */
+  public static final long HEADROOM_BYTES = 8 * MIB;
 
   /** The plan of a balancer with the least memory that is supported. */
   public static final MemoryPlan SMALLEST = forHeap(185 * MIB);
@@ -55,7 +59,7 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
 
   public long limit(Account account) {
     return switch (account) {
-      case REQUESTS, WATCHES -> Math.max(MIN_SHARE_BYTES, heapBytes / 4);
+      case REQUESTS, OPERATIONS, WATCHES -> Math.max(MIN_SHARE_BYTES, heapBytes / 4);
       case COMMANDS -> Math.max(128 * MIB, heapBytes / 2);
       case LARGE -> commandBytes() + heapBytes / 16;
       case RANGES -> Math.clamp(heapBytes / 4, 16 * MIB, 128 * MIB);
@@ -84,19 +88,11 @@ public record MemoryPlan(long heapBytes, boolean sharesHeap) {
   }
 
   /**
-   * Returns how much of an account's or a caller's limit the bodies of requests may hold. A request
-   * keeps its body while it waits for the memory of its response, so one response must always fit.
-   */
-  public static long bodyLimit(long limit) {
-    return limit - RESPONSE_BYTES;
-  }
-
-  /**
-   * Returns how much a caller's bodies for one destination, such as a group, may hold. The rest of
-   * its {@link #bodyLimit} is for its other requests while that destination is silent.
+   * Returns the limit, with its headroom, of a caller's bodies for one destination, such as a
+   * group. The rest of its share is for its other requests while that destination is silent.
    */
   public long destinationLimit(Account account) {
-    return bodyLimit(callerLimit(account)) / 4 * 3;
+    return callerLimit(account) - (callerLimit(account) - HEADROOM_BYTES) / 4;
   }
 
   /** Returns the size below which a cache does not shrink. */

@@ -3,6 +3,7 @@ package dev.flotilla.memory;
 import static dev.flotilla.memory.Account.Kind.DIRECT;
 import static dev.flotilla.memory.Account.Kind.LASTING;
 import static dev.flotilla.memory.Account.Kind.TRANSIENT;
+import static dev.flotilla.memory.Account.OPERATIONS;
 
 import java.util.ArrayList;
 import java.util.Collections;
@@ -19,13 +20,14 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * The memory of a balancer: an asynchronous semaphore over bytes, with the limits of a {@link
- * MemoryPlan}. Thread-safe. Requests below 4 KiB reserve nothing, so they take no lock.
+ * MemoryPlan}. Thread-safe. Small requests use a {@link Meter} or nothing, so they take no lock.
  */
 public final class MemoryPool {
   /** A smaller holder is not why the pool is full, so it may use the pool's tolerance. */
@@ -35,24 +37,13 @@ public final class MemoryPool {
       Comparator.comparing((Map.Entry<Reservation, Evictable> it) -> !it.getValue().isLastResort())
           .thenComparingLong(it -> it.getKey().bytes());
 
-  /** An account, or the part of it for one caller, for bodies, or for one destination. */
-  private record Share(
-      Account account, @Nullable String caller, boolean onlyBodies, @Nullable String destination) {
-    static Share of(Account account, @Nullable String caller) {
-      return new Share(account, caller, /* onlyBodies= */ false, null);
-    }
+  /** A {@link Meter} may hold this many times what it leaves free, so seven eighths if alone. */
+  private static final int METER_FACTOR = 7;
 
-    static Share ofBodies(@Nullable String caller, @Nullable String destination) {
-      return new Share(Account.REQUESTS, caller, /* onlyBodies= */ true, destination);
-    }
-
-    boolean isAccount() {
-      return caller == null && !onlyBodies;
-    }
-
+  /** An account, or the part of it for one caller, or for one destination of that caller. */
+  private record Share(Account account, @Nullable String caller, @Nullable String destination) {
     boolean includes(Share other) {
       return account == other.account
-          && (!onlyBodies || other.onlyBodies)
           && (caller == null || caller.equals(other.caller))
           && (destination == null || destination.equals(other.destination));
     }
@@ -61,6 +52,10 @@ public final class MemoryPool {
   private static final class Waiter {
     final Reservation reservation;
     final long bytes;
+
+    /** The bytes with their headroom. */
+    final long neededBytes;
+
     final CompletableFuture<Boolean> granted = new CompletableFuture<>();
     long arrival;
 
@@ -70,9 +65,10 @@ public final class MemoryPool {
     /** Whether a share is draining for this waiter. */
     boolean drains;
 
-    Waiter(Reservation reservation, long bytes) {
+    Waiter(Reservation reservation, long bytes, long headroom) {
       this.reservation = reservation;
       this.bytes = bytes;
+      this.neededBytes = bytes + headroom;
       this.overtakenBytes = new long[reservation.parts.size()];
     }
 
@@ -96,8 +92,7 @@ public final class MemoryPool {
 
   private final MemoryPlan plan;
   private final Caches caches;
-  private final TurnQueue largeTurns = new TurnQueue(1);
-  private final TurnQueue rangeTurns = new TurnQueue(1);
+  private final Reserve reserve = new Reserve();
   private final AtomicLongArray used = new AtomicLongArray(Account.values().length);
 
   // Guarded by this.
@@ -118,12 +113,15 @@ public final class MemoryPool {
   /** Whether a waiter lacks what other accounts hold. */
   private boolean isPoolShort;
 
-  /** The heap of all accounts but the caches. */
-  private volatile long workBytes;
+  /** Like {@link #isPoolShort}, but also true while that is decided, so no release is missed. */
+  private volatile boolean mayBePoolShort;
+
+  /** The heap of all accounts but the caches and {@link Account#OPERATIONS}. */
+  private volatile long lockedBytes;
 
   public MemoryPool(MemoryPlan plan) {
     this.plan = plan;
-    this.caches = new Caches(plan, used, () -> workBytes);
+    this.caches = new Caches(plan, used, this::workBytes);
   }
 
   public MemoryPlan plan() {
@@ -134,14 +132,17 @@ public final class MemoryPool {
     return caches;
   }
 
-  /** Returns the queue of the requests that may wait for memory in {@link Account#LARGE}. */
-  public TurnQueue largeTurns() {
-    return largeTurns;
+  public Reserve reserve() {
+    return reserve;
   }
 
-  /** Returns the queue of the requests that grow in {@link Account#RANGES}. */
-  public TurnQueue rangeTurns() {
-    return rangeTurns;
+  private long workBytes() {
+    return lockedBytes + usedBytes(OPERATIONS);
+  }
+
+  /** Returns the memory that work holds outside {@link Account#REQUESTS}. */
+  public long runningBytes() {
+    return usedBytes(Account.COMMANDS) + usedBytes(Account.LARGE) + usedBytes(Account.RANGES);
   }
 
   public long usedBytes(Account account) {
@@ -156,7 +157,7 @@ public final class MemoryPool {
   /** Returns the caller that holds the most of an account, with its bytes. */
   public synchronized Optional<Map.Entry<String, Long>> largestCaller(Account account) {
     return shares.entrySet().stream()
-        .filter(share -> share.getKey().account == account && !share.getKey().onlyBodies)
+        .filter(share -> share.getKey().account == account && share.getKey().destination == null)
         .max(Map.Entry.comparingByValue())
         .map(share -> Map.entry(Objects.requireNonNull(share.getKey().caller), share.getValue()));
   }
@@ -167,24 +168,55 @@ public final class MemoryPool {
   }
 
   public Reservation open(Account account, @Nullable String caller) {
-    Share all = Share.of(account, null);
-    return new Reservation(caller == null ? List.of(all) : List.of(Share.of(account, caller), all));
+    Share all = new Share(account, null, null);
+    return new Reservation(
+        caller == null ? List.of(all) : List.of(new Share(account, caller, null), all));
+  }
+
+  /** Opens a reservation that also counts against the {@link MemoryPlan#destinationLimit}. */
+  public Reservation open(Account account, String caller, String destination) {
+    return new Reservation(
+        List.of(
+            new Share(account, caller, destination),
+            new Share(account, caller, null),
+            new Share(account, null, null)));
   }
 
   /**
-   * Opens a reservation in {@link Account#REQUESTS} that also counts against the {@link
-   * MemoryPlan#bodyLimit}, and against the {@link MemoryPlan#destinationLimit} if it has a
-   * destination.
+   * What one caller holds in {@link Account#OPERATIONS}. It never waits, and takes no lock. Its
+   * limit is a dynamic threshold, a multiple of what is free, so that others always find room.
    */
-  public Reservation openBody(String caller, @Nullable String destination) {
-    List<Share> parts =
-        List.of(
-            Share.ofBodies(caller, destination),
-            Share.ofBodies(caller, null),
-            Share.of(Account.REQUESTS, caller),
-            Share.ofBodies(null, null),
-            Share.of(Account.REQUESTS, null));
-    return new Reservation(destination == null ? parts.subList(1, parts.size()) : parts);
+  public final class Meter {
+    private final AtomicLong bytes = new AtomicLong();
+
+    /**
+     * Adds to a request that holds {@code ownBytes}, or returns false. A caller's only request is
+     * never refused, because the limits on connections bound those.
+     */
+    public boolean tryAdd(long more, long ownBytes) {
+      long held = bytes.getAndAdd(more);
+      long total = used.addAndGet(OPERATIONS.ordinal(), more);
+      long free = plan.limit(OPERATIONS) - total;
+      if (held >= SMALL_HOLDER_BYTES) {
+        free = Math.min(free, plan.poolBytes() - lockedBytes - total);
+      }
+      if (held > ownBytes && held + more > METER_FACTOR * free) {
+        release(more);
+        return false;
+      }
+      if (total % SMALL_HOLDER_BYTES < more) {
+        caches.shrinkIfShort(); // only once in that many bytes, which most requests do not pass
+      }
+      return true;
+    }
+
+    public void release(long less) {
+      bytes.addAndGet(-less);
+      used.addAndGet(OPERATIONS.ordinal(), -less);
+      if (mayBePoolShort) {
+        update(MemoryPool.this::grantWaiters);
+      }
+    }
   }
 
   /** The bytes that one holder has in one account. Once closed, it gets no more. */
@@ -207,9 +239,9 @@ public final class MemoryPool {
       this.parts = parts;
     }
 
-    /** Lets this reservation pass all waiters, who may need other memory that its owner holds. */
-    public Reservation overtaking() {
-      mayOvertake = true;
+    /** Sets whether this passes all waiters, who may need other memory that its owner holds. */
+    public Reservation overtaking(boolean holdsOtherMemory) {
+      mayOvertake = holdsOtherMemory;
       return this;
     }
 
@@ -222,11 +254,9 @@ public final class MemoryPool {
       return bytes;
     }
 
-    /** Returns what this reservation's caller holds of the account, or 0 without a caller. */
-    public long callerBytes() {
-      synchronized (MemoryPool.this) {
-        return shares.getOrDefault(Share.of(account, parts.getFirst().caller), 0L);
-      }
+    /** Returns whether its owner holds nothing, and its limits permit this size. */
+    boolean canWaitFor(long total) {
+      return bytes == 0 && !mayOvertake && total <= limitOf(parts.getFirst());
     }
 
     /**
@@ -262,7 +292,7 @@ public final class MemoryPool {
       }
       long pool = account.kind == TRANSIENT ? plan.transientBytes() : plan.poolBytes();
       pool += account.kind == LASTING ? plan.toleranceBytes() : 0;
-      return account.kind == DIRECT ? room : Math.min(room, pool - workBytes);
+      return account.kind == DIRECT ? room : Math.min(room, pool - workBytes());
     }
 
     private boolean lacksPool(long more) {
@@ -270,15 +300,11 @@ public final class MemoryPool {
     }
 
     private long roomIn(Share part) {
-      if (part.isAccount()) {
-        return roomInAccount();
-      }
-      long limit = part.caller == null ? plan.limit(account) : plan.callerLimit(account);
-      if (part.onlyBodies) {
-        limit =
-            part.destination == null ? MemoryPlan.bodyLimit(limit) : plan.destinationLimit(account);
-      }
-      return limit - shares.getOrDefault(part, 0L);
+      return part.caller == null ? roomInAccount() : limitOf(part) - shares.getOrDefault(part, 0L);
+    }
+
+    private long limitOf(Share part) {
+      return part.destination == null ? plan.callerLimit(account) : plan.destinationLimit(account);
     }
 
     /** Grows without waiting, and returns whether there was room. */
@@ -307,11 +333,24 @@ public final class MemoryPool {
      * whether it grew. Complete it with false to stop waiting.
      */
     public CompletableFuture<Boolean> add(long more) {
-      if (tryAdd(more)) {
+      return add(more, 0);
+    }
+
+    /** Like {@link #add}, for a total that leaves the headroom free. It never shrinks. */
+    public CompletableFuture<Boolean> growTo(long total, long headroom) {
+      long more = total - bytes;
+      return more < 0 || (more == 0 && total > 0)
+          ? CompletableFuture.completedFuture(true)
+          : add(more, headroom);
+    }
+
+    private CompletableFuture<Boolean> add(long more, long headroom) {
+      if (change(more, /* isTotal= */ false, headroom)) {
         return CompletableFuture.completedFuture(true);
       }
-      Waiter waiter = new Waiter(this, more);
+      Waiter waiter = new Waiter(this, more, headroom);
       update(effects -> {
+        mayBePoolShort = true;
         waiter.arrival = ++arrivals;
         if (closed) {
           effects.add(() -> waiter.granted.complete(false));
@@ -320,6 +359,7 @@ public final class MemoryPool {
           count(waiter, 1);
           ownWaiters.add(waiter);
         }
+        mayBePoolShort = isPoolShort;
       });
       var unused =
           waiter.granted.thenAccept(isGranted -> {
@@ -371,10 +411,10 @@ public final class MemoryPool {
     private void updateTotals(long more) {
       bytes = bytes + more;
       used.addAndGet(account.ordinal(), more);
-      workBytes = workBytes + (account.kind == DIRECT ? 0 : more);
+      lockedBytes = lockedBytes + (account.kind == DIRECT || account == OPERATIONS ? 0 : more);
       lastingBytes += account.kind == LASTING ? more : 0;
       for (Share part : parts) {
-        if (!part.isAccount() && shares.merge(part, more, Long::sum) == 0) {
+        if (part.caller != null && shares.merge(part, more, Long::sum) == 0) {
           shares.remove(part);
         }
       }
@@ -431,7 +471,7 @@ public final class MemoryPool {
     waitersByAccount[narrowest.account.ordinal()] += more;
     TreeMap<Long, Integer> sizes =
         waiterSizes.computeIfAbsent(narrowest, unused -> new TreeMap<>());
-    sizes.merge(waiter.bytes, more, (old, added) -> old + added == 0 ? null : old + added);
+    sizes.merge(waiter.neededBytes, more, (old, added) -> old + added == 0 ? null : old + added);
     if (sizes.isEmpty()) {
       waiterSizes.remove(narrowest);
     }
@@ -442,6 +482,7 @@ public final class MemoryPool {
     Set<Share> full = new HashSet<>();
     draining.clear();
     isPoolShort = false;
+    mayBePoolShort = true;
     for (Iterator<Waiter> all = waiters.iterator();
         all.hasNext() && full.size() < waiterSizes.size(); ) {
       Waiter next = all.next();
@@ -457,6 +498,7 @@ public final class MemoryPool {
         isPoolShort |= next.reservation.lacksPool(leastBytes);
       }
     }
+    mayBePoolShort = isPoolShort;
   }
 
   /** Grants a waiter its bytes, or drains its narrowest short share if it was overtaken there. */
@@ -468,10 +510,10 @@ public final class MemoryPool {
     }
     for (int i = 0; i < reservation.parts.size(); i++) {
       Share part = reservation.parts.get(i);
-      long missing = waiter.bytes - reservation.roomIn(part);
+      long missing = waiter.neededBytes - reservation.roomIn(part);
       if (missing > 0) {
         waiter.drains = missing <= waiter.overtakenBytes[i] && draining.add(part);
-        isPoolShort |= reservation.lacksPool(waiter.bytes);
+        isPoolShort |= reservation.lacksPool(waiter.neededBytes);
         return false;
       }
     }
@@ -491,7 +533,7 @@ public final class MemoryPool {
     long maxWorkBytes =
         plan.poolBytes() + (grownBytes < SMALL_HOLDER_BYTES ? plan.toleranceBytes() : 0);
     while (freeBytes(account) < 0
-        || (workBytes > maxWorkBytes && usedBytes(account) > plan.toleranceBytes())) {
+        || (workBytes() > maxWorkBytes && usedBytes(account) > plan.toleranceBytes())) {
       Map.Entry<Reservation, Evictable> largest =
           evictable.entrySet().stream()
               .filter(each -> each.getKey().account == account)

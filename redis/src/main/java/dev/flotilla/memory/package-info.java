@@ -8,18 +8,11 @@
  * it can be refused, such as the reply to a write, is reserved by force. If there is too much of
  * that, the connection that holds the most is closed.
  *
- * <p>Waiting cannot deadlock, for these reasons:
- *
- * <ul>
- *   <li>A request that waits while it holds memory, such as a partly received command, holds it in
- *       {@code REQUESTS}. The pool has room for the largest request beside that whole account.
- *   <li>Only the request whose {@linkplain dev.flotilla.memory.MemoryPool#largeTurns turn} it is
- *       waits for memory in {@code LARGE}. All other memory in that account, in {@code COMMANDS}
- *       and in {@code RANGES} is released without waiting for more.
- * </ul>
- *
- * <p>So the first request in the queue always gets its memory. The exception is a pool that
- * thousands of connections, watches and subscriptions fill; the request then times out.
+ * <p>One rule prevents deadlock: a request that waits for more memory holds none outside {@code
+ * REQUESTS}, and also queues for the {@link dev.flotilla.memory.Reserve}. The pool has room for the
+ * reserve beside that whole account. So the reserve's holder waits only for work that ends without
+ * waiting for memory. Connections, watches and subscriptions are no such work, and if thousands of
+ * them fill the pool, the request times out.
  */
 @NullMarked
 package dev.flotilla.memory;

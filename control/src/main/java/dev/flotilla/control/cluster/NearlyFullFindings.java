@@ -84,7 +84,7 @@ final class NearlyFullFindings {
           "close idle connections, " + orProxy + "raise limits.redis-connections";
       case MEMORY + "watches", MEMORY + "subscriptions" ->
           "close those that are not needed, or " + MORE_HEAP;
-      case MEMORY + "requests", MEMORY + "commands", MEMORY + "large" ->
+      case MEMORY + "requests", MEMORY + "operations", MEMORY + "commands", MEMORY + "large" ->
           "send fewer or smaller requests at once, or " + MORE_HEAP;
       case MEMORY + "events", MEMORY + "overdraft", MEMORY + "sockets", MEMORY + "grpc" ->
           "stop the clients that read slowly, or " + SPREAD;

@@ -12,7 +12,10 @@ public final class NearlyFullLimits {
   public static final double RATIO = 0.8;
 
   public static final String QUEUE = "queue";
+
+  /** Only balancers of 0.7 report this limit. */
   public static final String WAITING = "waiting";
+
   public static final String HTTP_CONNECTIONS = "http_connections";
   public static final String REDIS_CONNECTIONS = "redis_connections";
 

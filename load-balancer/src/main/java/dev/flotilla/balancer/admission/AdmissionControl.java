@@ -16,7 +16,6 @@ import dev.flotilla.client.routing.request.ValueReader;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.ValueLimits;
-import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
@@ -24,7 +23,6 @@ import dev.flotilla.proto.kv.v1.Command;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.util.HashMap;
-import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
@@ -32,8 +30,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The balancer's admission control, which checks the permissions, sizes and quotas of the requests
- * of all protocols. A {@link Caller}'s quota is its share of the balancer's memory and requests in
- * flight. An admitted request gets a {@link Permit}. Thread-safe.
+ * of all protocols. A {@link Caller}'s quota is its share of the balancer's memory. An admitted
+ * request gets a {@link Permit}. Thread-safe.
  */
 public final class AdmissionControl {
   /** Requests and values up to this size never wait for memory. */
@@ -45,13 +43,16 @@ public final class AdmissionControl {
 
   final ValueReader valueReader;
 
-  final RequestBudget requests;
   final MemoryPool memory;
 
   private final SharedBuffers<byte[]> encodedEvents;
 
   /** The number of open connections on all ports. */
   final AtomicInteger connections = new AtomicInteger();
+
+  // These counts are only shown, and limit nothing.
+  public final AtomicInteger inFlight = new AtomicInteger();
+  public final AtomicInteger waiting = new AtomicInteger();
 
   private final OperationRecorder recorder = new OperationRecorder();
   private final LimitMonitor limitMonitor;
@@ -93,29 +94,18 @@ public final class AdmissionControl {
     this.limits = limits;
     this.maxValueBytes = limits.maxValueBytes();
     this.knowsValueLimit = !limits.usesClusterValueLimit();
-    this.requests = new RequestBudget(limits.maxOperations());
     this.memory = new MemoryPool(limits.memory());
     this.encodedEvents = new SharedBuffers<>(memory, bytes -> bytes.length);
-    Gauge.builder("flotilla_balancer_in_flight", requests, RequestBudget::operations)
+    Gauge.builder("flotilla_balancer_in_flight", inFlight, AtomicInteger::get)
         .description("Operations in flight.")
         .register(registry);
-    Gauge.builder("flotilla_balancer_waiting", requests, RequestBudget::waiting)
+    Gauge.builder("flotilla_balancer_waiting", waiting, AtomicInteger::get)
         .description("Long-lived calls: watches, lease renewals and lock waits.")
         .register(registry);
     Gauge.builder("flotilla_balancer_memory_bytes", this, AdmissionControl::memoryBytes)
         .description("Memory of large requests and responses in flight, and of watches.")
         .register(registry);
     this.limitMonitor = new LimitMonitor(registry);
-    limitMonitor.add(
-        NearlyFullLimits.WAITING,
-        LimitMonitor.Kind.HELD,
-        () -> requests.use(RequestKind.WAITING, callers()));
-  }
-
-  private List<Usage> callers() {
-    synchronized (usages) {
-      return List.copyOf(usages.values());
-    }
   }
 
   public LimitMonitor limitMonitor() {
@@ -192,7 +182,7 @@ public final class AdmissionControl {
   public Caller connect(String address, @Nullable Principal principal) {
     String name = principal == null ? address : "user " + principal.user();
     synchronized (usages) {
-      Usage usage = usages.computeIfAbsent(name, Usage::new);
+      Usage usage = usages.computeIfAbsent(name, _ -> new Usage(name, memory));
       usage.connections++;
       return new Caller(usage, address, principal);
     }
@@ -216,42 +206,18 @@ public final class AdmissionControl {
     return caller.permissions(access.rules()).includes(needed);
   }
 
-  /** Admits one operation, or returns null if too many are in flight. */
+  /** Admits one operation, or returns null if there is no memory for it. */
   public @Nullable Permit tryAdmit(Caller caller) {
-    return tryAdmit(caller, RequestKind.OPERATION);
-  }
-
-  /** Admits one request, or returns null if too many of its kind are in flight. */
-  public @Nullable Permit tryAdmit(Caller caller, RequestKind kind) {
     Permit permit = newUncountedPermit(caller);
-    if (kind == RequestKind.OPERATION ? permit.countOperation() : permit.countAs(kind)) {
-      return permit;
-    }
-    permit.close();
-    return null;
+    return permit.tryStart(0) ? permit : null;
   }
 
-  /**
-   * Resizes what a waiting request holds in {@link Account#CONNECTIONS}, or returns false. Half of
-   * that account stays free, because the pool closes connections when it is full. The last eighth
-   * of the other half is for callers that hold little.
-   */
-  public boolean tryHoldWaiting(MemoryPool.Reservation held, long bytes) {
-    long maxBytes = memory.plan().limit(Account.CONNECTIONS) / 2;
-    long leftBytes = maxBytes - memory.usedBytes(Account.CONNECTIONS);
-    long keptBytes = maxBytes / 8;
-    boolean mayGrow =
-        leftBytes > keptBytes
-            || (leftBytes > 0 && held.callerBytes() < keptBytes / AdmissionLimits.CALLER_SHARE);
-    return (mayGrow || bytes <= held.bytes()) && held.tryResize(bytes, 0);
-  }
-
-  /** Returns whether under half of the memory for {@link #tryHoldWaiting} is in use. */
+  /** Returns whether under half of the memory for small requests is in use. */
   boolean hasSpareWaitingMemory() {
-    return memory.usedBytes(Account.CONNECTIONS) < memory.plan().limit(Account.CONNECTIONS) / 4;
+    return memory.usedBytes(Account.OPERATIONS) < memory.freeBytes(Account.OPERATIONS);
   }
 
-  /** Returns a permit that does not count as in flight until {@link Permit#countAs} is called. */
+  /** Returns a permit that holds nothing, and does not count as in flight yet. */
   public Permit newUncountedPermit(Caller caller) {
     return new Permit(this, caller);
   }

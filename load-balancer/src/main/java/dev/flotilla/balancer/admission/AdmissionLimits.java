@@ -11,7 +11,6 @@ import org.jspecify.annotations.Nullable;
  * @param usesClusterValueLimit whether the cluster-wide limit on value sizes applies in addition to
  *     {@code maxValueBytes}
  * @param maxRedisValueBytes the limit of the Redis port, which can store a value in several records
- * @param maxOperations the operations in flight beyond which they are {@link RequestKind#CHARGED}
  * @param memory the division of the memory
  * @param maxTimeout the maximum timeout of an operation, which is also the default
  */
@@ -20,17 +19,14 @@ public record AdmissionLimits(
     int maxValueBytes,
     boolean usesClusterValueLimit,
     int maxRedisValueBytes,
-    int maxOperations,
     MemoryPlan memory,
     Duration maxTimeout) {
 
-  /** A single caller may use 1 / CALLER_SHARE of the limits on operations and connections. */
+  /** A single caller may use 1 / CALLER_SHARE of the limits on connections. */
   public static final int CALLER_SHARE = 4;
 
-  private static final int DEFAULT_OPERATIONS = 8_192;
-
   public AdmissionLimits {
-    if (maxKeyBytes < 1 || maxValueBytes < 0 || maxOperations < 1) {
+    if (maxKeyBytes < 1 || maxValueBytes < 0) {
       throw new IllegalArgumentException("limits must be positive");
     }
     if (maxTimeout.isNegative() || maxTimeout.isZero()) {
@@ -40,17 +36,12 @@ public record AdmissionLimits(
 
   /** Creates limits with a fixed maximum value size. */
   public AdmissionLimits(
-      int maxKeyBytes,
-      int maxValueBytes,
-      int maxOperations,
-      MemoryPlan memory,
-      Duration maxTimeout) {
+      int maxKeyBytes, int maxValueBytes, MemoryPlan memory, Duration maxTimeout) {
     this(
         maxKeyBytes,
         maxValueBytes,
         /* usesClusterValueLimit= */ false,
         maxValueBytes,
-        maxOperations,
         memory,
         maxTimeout);
   }
@@ -64,7 +55,6 @@ public record AdmissionLimits(
         Math.min(redisBytes, ValueLimits.MAX_BYTES),
         redisBytes > ValueLimits.MAX_BYTES,
         redisBytes,
-        DEFAULT_OPERATIONS,
         MemoryPlan.forHeap(Runtime.getRuntime().maxMemory()),
         maxTimeout);
   }
@@ -76,7 +66,6 @@ public record AdmissionLimits(
         maxValueBytes,
         usesClusterValueLimit,
         maxRedisValueBytes,
-        maxOperations,
         new MemoryPlan(memory.heapBytes(), /* sharesHeap= */ true),
         maxTimeout);
   }

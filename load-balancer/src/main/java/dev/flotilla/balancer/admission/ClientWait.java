@@ -51,7 +51,7 @@ public final class ClientWait {
     if (granted.isDone()) {
       return granted;
     }
-    long sinceNanos = loop.ticker().nanoTime();
+    long sinceNanos = loop.ticker().nanoTime() - memoryNanos;
     long waitNanos =
         Math.min(
             timeoutNanos > 0 ? timeoutNanos / 10 * 9 : Long.MAX_VALUE,

@@ -54,11 +54,6 @@ public final class ConnectionBuffers {
     heap.resize(idleBytes + (bytes & -STEP_BYTES));
   }
 
-  /** Counts more for a request that starts to wait, or returns false if too many are waiting. */
-  public boolean tryHoldWaiting(long moreBytes) {
-    return admission.tryHoldWaiting(heap, heap.bytes() + moreBytes);
-  }
-
   /**
    * Returns the size of the next write. A write that the socket does not accept stays in direct
    * memory, so writes get smaller as more of them wait.

@@ -4,6 +4,7 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.Reserve;
 import io.netty.util.concurrent.EventExecutor;
 import java.util.concurrent.CompletableFuture;
 
@@ -12,13 +13,10 @@ import java.util.concurrent.CompletableFuture;
  * until its permit closes. All sizes count from the start of the body.
  */
 public final class LargeBody {
-  /** The largest body that fits in half of any caller's share. */
-  public static final int HALF_SHARE_BYTES = 8 << 20;
-
   private final Permit permit;
   private final Reservation memory;
   private final long shareBytes;
-  private final int maxBytes;
+  private final Reserve.Claim claim;
 
   /**
    * Opens an empty reservation.
@@ -28,56 +26,36 @@ public final class LargeBody {
    */
   public LargeBody(Permit permit, String destination, int maxBytes) {
     MemoryPool pool = permit.pool();
-    String caller = permit.caller().shareName();
     this.permit = permit;
     this.shareBytes = pool.plan().callerLimit(Account.REQUESTS);
-    this.maxBytes = maxBytes;
-    this.memory = permit.holdings().add(pool.openBody(caller, isHuge() ? null : destination));
+    // So few huge bodies fit in a share that they cannot spare a part for other destinations.
+    this.memory =
+        cost(maxBytes) > shareBytes / 8
+            ? permit.open(Account.REQUESTS)
+            : permit
+                .holdings()
+                .add(pool.open(Account.REQUESTS, permit.caller().shareName(), destination));
+    this.claim = permit.newClaim(Account.LARGE);
     permit.largeBody = this;
   }
 
-  /** So few huge bodies fit in a share that they cannot spare a part for other destinations. */
-  private boolean isHuge() {
-    return cost(maxBytes) > shareBytes / 8;
-  }
-
-  /** A body that fits the share but not the limit on bodies, like the largest form, runs alone. */
-  private long cost(int bytes) {
-    long cost = (long) Permit.COPIES * (bytes - AdmissionControl.SMALL_BYTES);
-    return cost > shareBytes ? cost : Math.min(cost, MemoryPlan.bodyLimit(shareBytes));
+  private static long cost(int bytes) {
+    return (long) Permit.COPIES * (bytes - AdmissionControl.SMALL_BYTES);
   }
 
   public boolean tryReserve(int bytes) {
-    return cost(bytes) <= memory.bytes() || memory.tryResize(cost(bytes), 0);
-  }
-
-  /**
-   * Reserves the start of a body if that leaves room for its rest. As in the banker's algorithm,
-   * partly received bodies thus never wait for each other in a cycle. Ordinary ones leave room for
-   * several more, so that they do not have to finish one at a time.
-   */
-  public boolean tryReservePart(int bytes) {
-    return memory.tryResize(cost(bytes), isHuge() ? cost(maxBytes) - cost(bytes) : spareBytes());
-  }
-
-  private long spareBytes() {
-    return shareBytes / 4;
+    return memory.tryResize(cost(bytes), MemoryPlan.HEADROOM_BYTES);
   }
 
   /** Returns whether further bodies like this one are about to wait for memory. */
   boolean isMemoryShort() {
-    return memory.available() < spareBytes();
+    return memory.available() < MemoryPlan.HEADROOM_BYTES + shareBytes / 4;
   }
 
-  /** Waits for the memory of a whole body, as {@link ClientWait#awaitMemory} describes. */
+  /** Waits for the memory of so much of the body, as {@link ClientWait#awaitMemory} describes. */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos, EventExecutor loop) {
-    return permit
-        .clientWait()
-        .awaitMemory(memory.add(cost(bytes) - memory.bytes()), timeoutNanos, loop);
-  }
-
-  /** Releases what was reserved beyond the body's final size. */
-  public void trimTo(int bytes) {
-    memory.resize(cost(bytes));
+    CompletableFuture<Boolean> granted =
+        claim.grow(memory, cost(bytes), MemoryPlan.HEADROOM_BYTES, cost(bytes));
+    return permit.clientWait().awaitMemory(granted, timeoutNanos, loop);
   }
 }

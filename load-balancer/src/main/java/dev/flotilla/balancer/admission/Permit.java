@@ -22,6 +22,7 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.memory.SharedBuffers;
 import java.util.ArrayList;
 import java.util.List;
@@ -44,27 +45,40 @@ public final class Permit implements AutoCloseable {
   /** The estimated heap of an operation that waits, without its request and response. */
   private static final int OPERATION_BYTES = 4 << 10;
 
-  /** The operations that a batch may run together although other batches have used up the count. */
-  private static final int MAX_CHARGED_CHILDREN = 64;
+  /** The estimated heap of a small response that may contain a value. */
+  public static final int VALUE_BYTES = AdmissionControl.SMALL_BYTES / 2;
+
+  /** The estimated heap of a status query with its response. */
+  public static final int QUERY_BYTES = 512 << 10;
+
+  /** The estimated heap of a long-lived call, without its watches. */
+  private static final int LONG_LIVED_BYTES = 2 << 10;
+
+  /** The operations that a batch may run together although memory is getting short. */
+  private static final int MIN_CONCURRENT_CHILDREN = 64;
 
   final AdmissionControl admission;
   private ClientWait clientWait = new ClientWait();
   private final Caller caller;
   private final Holdings holdings = new Holdings();
 
+  /** The permit of the whole request, which is the batch's for a child. */
+  private Permit root = this;
+
   // Opened at their first use, because most requests are small.
   private volatile @Nullable Reservation bodyMemory;
   private @Nullable Reservation watchMemory;
-  private volatile @Nullable Reservation chargedMemory;
+  private Reserve.@Nullable Claim responseClaim;
 
+  // Guarded by this.
   private boolean closed;
-
-  /** The kind that this permit counts as, or null if it is not counted, as in a batch. */
-  private @Nullable RequestKind countedKind;
+  private long meteredBytes;
+  private @Nullable AtomicInteger gauge;
+  private int children;
 
   volatile @Nullable LargeBody largeBody;
-  private int chargedChildren;
   private volatile @Nullable Object context;
+  private volatile boolean isLongLived;
   private volatile boolean wasLastRefused;
 
   Permit(AdmissionControl admission, Caller caller) {
@@ -74,102 +88,110 @@ public final class Permit implements AutoCloseable {
 
   // ---- requests in flight ----
 
+  /** Admits an operation with a request of this size, or returns false for lack of memory. */
+  public boolean tryStart(int requestBytes) {
+    long bytes = OPERATION_BYTES + Math.min(requestBytes, AdmissionControl.SMALL_BYTES);
+    return caller.usage.operations.tryAdd(bytes, 0) && hold(bytes, admission.inFlight);
+  }
+
+  /** Adds the small part of a request or response whose size was unknown, or returns false. */
+  public boolean tryCharge(int messageBytes) {
+    long bytes = Math.min(messageBytes, AdmissionControl.SMALL_BYTES);
+    return isLongLived
+        || (caller.usage.operations.tryAdd(bytes, OPERATION_BYTES) && hold(bytes, null));
+  }
+
+  /** Adds what a request has received while it waits for the memory of its body. */
+  public boolean tryHoldWaiting(long bytes) {
+    return caller.usage.operations.tryAdd(bytes, 0) && hold(bytes, null);
+  }
+
+  /** Admits a request for the cluster's status, or returns false for lack of memory. */
+  public boolean tryStartQuery() {
+    MemoryPool.Meter queries = caller.usage.queries;
+    boolean fits = queries.tryAdd(QUERY_BYTES, 0);
+    if (fits) {
+      holdings.onClose(() -> queries.release(QUERY_BYTES));
+    }
+    return fits;
+  }
+
   /**
-   * Counts this permit as an in-flight request of the given kind, replacing any previous kind.
-   * Returns false, and changes nothing, if too many are in flight or this permit is closed.
+   * Admits a long-lived call, such as a watch, or returns false. Its memory is that of watches, so
+   * operations cannot keep it out. It must not keep the reserve from others.
    */
-  public boolean countAs(RequestKind kind) {
+  public boolean tryStartWaiting() {
+    if (admission.memory.reserve().isHeldBy(root) || !watchMemory().tryAdd(LONG_LIVED_BYTES)) {
+      return false;
+    }
+    isLongLived = true;
+    endOperation(/* closes= */ false);
+    return hold(0, admission.waiting);
+  }
+
+  /** Keeps metered bytes, and a place in a gauge, unless this permit is closed. */
+  private boolean hold(long bytes, @Nullable AtomicInteger newGauge) {
     synchronized (this) {
-      if (closed || !admission.requests.tryReserve(caller.usage, kind)) {
-        return false;
+      if (!closed) {
+        meteredBytes += bytes;
+        if (newGauge != null) {
+          gauge = newGauge;
+          newGauge.incrementAndGet();
+        }
+        return true;
       }
-      releaseCount();
-      countedKind = kind;
     }
-    if (kind != RequestKind.CHARGED) {
-      releaseCharge();
+    caller.usage.operations.release(bytes);
+    return false;
+  }
+
+  private void endOperation(boolean closes) {
+    long bytes;
+    synchronized (this) {
+      closed |= closes;
+      bytes = meteredBytes;
+      meteredBytes = 0;
+      if (gauge != null) {
+        gauge.decrementAndGet();
+        gauge = null;
+      }
     }
-    return true;
-  }
-
-  /**
-   * Counts this permit as an operation, which is {@link RequestKind#CHARGED} if many are in flight.
-   * Returns false if there is no memory for it.
-   */
-  public boolean countOperation() {
-    return countAs(RequestKind.OPERATION) || countAsCharged();
-  }
-
-  private boolean countAsCharged() {
-    chargedMemory = open(Account.CONNECTIONS);
-    return tryCharge(OPERATION_BYTES) && countAs(RequestKind.CHARGED);
-  }
-
-  /**
-   * Reserves the first {@code SMALL_BYTES} of a request or response, if this operation is {@link
-   * RequestKind#CHARGED}. Returns false if there is no memory for them.
-   */
-  public boolean tryCharge(int bytes) {
-    Reservation charged = chargedMemory;
-    return charged == null
-        || admission.tryHoldWaiting(
-            charged, charged.bytes() + Math.min(bytes, AdmissionControl.SMALL_BYTES));
+    if (bytes > 0) {
+      caller.usage.operations.release(bytes); // the pool may call back other requests
+    }
   }
 
   public ClientWait clientWait() {
     return clientWait;
   }
 
-  /** Stops counting this permit as a request in flight. Its body and response stay reserved. */
-  public void stopCounting() {
-    releaseCount();
-    releaseCharge();
-  }
-
-  /** Must run outside this permit's lock, because the pool may call back other requests. */
-  private void releaseCharge() {
-    Reservation charged = chargedMemory;
-    if (charged != null) {
-      chargedMemory = null;
-      charged.close();
-    }
-  }
-
-  private synchronized void releaseCount() {
-    if (countedKind != null) {
-      admission.requests.release(caller.usage, countedKind);
-      countedKind = null;
-    }
-  }
-
-  /** Returns a child that this batch's own count covers, for running one operation at a time. */
+  /**
+   * Returns a child that this batch's own admission covers, for running one operation at a time.
+   */
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
+    child.root = root;
     child.context = context;
     child.largeBody = largeBody;
     child.clientWait = clientWait;
     return child;
   }
 
-  /** Returns a permit for another concurrent operation, or null if too many are in flight. */
+  /** Returns a permit for another concurrent operation, or null if memory is short. */
   public @Nullable Permit tryConcurrentChild() {
     Permit child = sequentialChild();
-    if (child.countAs(RequestKind.BATCHED)) {
-      return child;
-    }
-    child.holdings.onClose(() -> addChargedChildren(-1));
-    if (addChargedChildren(1) <= MAX_CHARGED_CHILDREN
-        && child.countAsCharged()
-        && child.tryCharge(AdmissionControl.SMALL_BYTES)) {
+    child.holdings.onClose(() -> addChildren(-1));
+    if ((addChildren(1) <= MIN_CONCURRENT_CHILDREN || admission.hasSpareWaitingMemory())
+        && child.tryStart(VALUE_BYTES)) {
       return child;
     }
     child.close();
     return null;
   }
 
-  private synchronized int addChargedChildren(int count) {
-    chargedChildren += count;
-    return chargedChildren;
+  private synchronized int addChildren(int count) {
+    children += count;
+    return children;
   }
 
   // ---- memory ----
@@ -194,7 +216,13 @@ public final class Permit implements AutoCloseable {
   /** Opens a reservation that counts against the caller's share, and closes with this permit. */
   public Reservation open(Account account) {
     Reservation opened = admission.memory.open(account, caller.shareName());
-    return holdings.add(hasLargeBody() ? opened.overtaking() : opened);
+    return holdings.add(opened.overtaking(hasLargeBody()));
+  }
+
+  /** Returns a claim of this request on the reserve, which closes with this permit. */
+  public Reserve.Claim newClaim(Account account) {
+    Reservation memory = admission.memory.open(account, caller.shareName());
+    return holdings.add(admission.memory.reserve().newClaim(root, memory));
   }
 
   /** Returns the memory reservation for this call's watches. */
@@ -228,7 +256,25 @@ public final class Permit implements AutoCloseable {
    * reserved, and is false once the permit is closed or the client has given up.
    */
   public CompletableFuture<Boolean> reserve(int bytes, long timeoutNanos) {
-    return clientWait.within(timeoutNanos, bodyMemory().add((long) COPIES * bytes));
+    return clientWait.within(timeoutNanos, reserve(bytes));
+  }
+
+  /** Like {@link #reserve(int, long)}, but the wait lasts until its future is completed. */
+  public CompletableFuture<Boolean> reserve(int bytes) {
+    long more = (long) COPIES * bytes;
+    if (more == 0) {
+      return bodyMemory().add(0); // this waits while responses have overdrawn the share
+    }
+    Reserve.Claim claim = responseClaim();
+    long total = bodyMemory().bytes() + claim.memory.bytes() + more;
+    return claim.grow(bodyMemory(), total, 0, total);
+  }
+
+  private synchronized Reserve.Claim responseClaim() {
+    if (responseClaim == null) {
+      responseClaim = newClaim(Account.LARGE);
+    }
+    return responseClaim;
   }
 
   /** A read that waits for memory is no load on its group, so it must not keep others queued. */
@@ -591,10 +637,7 @@ public final class Permit implements AutoCloseable {
 
   @Override
   public void close() {
-    synchronized (this) {
-      closed = true;
-      releaseCount();
-    }
+    endOperation(/* closes= */ true);
     holdings.close();
   }
 }

@@ -1,13 +1,15 @@
 package dev.flotilla.balancer.admission;
 
-import java.util.concurrent.atomic.AtomicIntegerArray;
+import dev.flotilla.memory.MemoryPool;
 
 /** Resource usage of one user, or of all anonymous callers from one address. */
 final class Usage {
   final String name;
 
-  /** The number of requests in flight in each pool of the {@link RequestBudget}. */
-  final AtomicIntegerArray requests = new AtomicIntegerArray(RequestBudget.POOLS);
+  final MemoryPool.Meter operations;
+
+  /** Status queries have their own meter, so that an operator sees a caller's own overload. */
+  final MemoryPool.Meter queries;
 
   final RateLimit rate = new RateLimit();
 
@@ -17,8 +19,10 @@ final class Usage {
   /** The open connections. Guarded by the lock on {@link AdmissionControl}'s map of usages. */
   int connections;
 
-  Usage(String name) {
+  Usage(String name, MemoryPool pool) {
     this.name = name;
+    this.operations = pool.new Meter();
+    this.queries = pool.new Meter();
   }
 
   /** Whether this can be removed. It outlives connections, so reconnecting resets no rate limit. */

@@ -8,11 +8,9 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.http.CertificateCheck;
 import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.common.admission.Presence;
-import dev.flotilla.memory.Account;
 import dev.flotilla.proto.etcd.v3.ElectionGrpc;
 import dev.flotilla.proto.etcd.v3.LeaseGrpc;
 import dev.flotilla.proto.etcd.v3.LockGrpc;
@@ -91,9 +89,6 @@ public final class AdmissionInterceptor implements ServerInterceptor {
           ElectionGrpc.getCampaignMethod().getFullMethodName(),
           ElectionGrpc.getObserveMethod().getFullMethodName());
 
-  /** The estimated heap of an open gRPC call. */
-  private static final int STREAM_BYTES = 2 << 10;
-
   private final AdmissionControl admission;
 
   public AdmissionInterceptor(AdmissionControl admission) {
@@ -165,12 +160,8 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     Caller caller = admission.connect(address, principal.orElse(null));
     boolean unknownToken = token != null && principal.isEmpty();
     StatusRuntimeException denial = accessError(caller, unknownToken, method);
-    RequestKind kind = isLongLived(method) ? RequestKind.WAITING : RequestKind.OPERATION;
-    Permit permit = denial == null ? admission.tryAdmit(caller, kind) : null;
-    if (permit != null && kind == RequestKind.WAITING) {
-      permit.holdings().add(permit.pool().open(Account.CONNECTIONS)).resize(STREAM_BYTES);
-    }
-    if (permit == null) {
+    Permit permit = admission.newUncountedPermit(caller);
+    if (denial != null || !(isLongLived(method) ? permit.tryStartWaiting() : permit.tryStart(0))) {
       admission.disconnect(caller);
       throw denial == null ? TOO_MANY_REQUESTS.asRuntimeException() : denial;
     }
@@ -201,7 +192,7 @@ public final class AdmissionInterceptor implements ServerInterceptor {
   static boolean tryReserve(Permit permit, MessageLite request) {
     int bytes = request.getSerializedSize();
     boolean returnsNoValue = request instanceof PutRequest put && !put.getPrevKv();
-    return permit.tryCharge(returnsNoValue ? bytes : AdmissionControl.SMALL_BYTES)
+    return permit.tryCharge(returnsNoValue ? bytes : Math.max(bytes, Permit.VALUE_BYTES))
         && (bytes <= AdmissionControl.SMALL_BYTES
             || permit.hasLargeBody()
             || new LargeBody(permit, DESTINATION, bytes).tryReserve(bytes));

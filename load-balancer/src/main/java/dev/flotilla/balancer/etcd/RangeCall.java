@@ -1,12 +1,17 @@
 package dev.flotilla.balancer.etcd;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.RangePages;
 import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.proto.mvcc.v1.Query;
 import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
@@ -14,7 +19,6 @@ import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.Status;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -44,8 +48,10 @@ final class RangeCall {
   private final EtcdCall call;
   private final RangeRequest range;
 
-  /** The memory of the response, or null while it is small. */
-  private @Nullable RangeMemory memory;
+  // The memory of the response, which is held until the call ends. A small response has none.
+  private @Nullable Reservation share;
+  private Reserve.@Nullable Claim claim;
+  private long reservedBytes;
 
   private final int memoryFactor = AdmissionInterceptor.IN_JSON.get() ? JSON_FACTOR : 1;
   private RangePages pages;
@@ -70,20 +76,36 @@ final class RangeCall {
           EtcdErrors.error(Status.INVALID_ARGUMENT, "invalid sort option"));
     }
     RangeCall reading = new RangeCall(store, call, range);
-    // Only one large response may grow at a time, and finish() lets the next one do so.
     return reading.attempt(MAX_ATTEMPTS).whenComplete((_, _) -> reading.finish());
   }
 
-  private RangeMemory memory() {
-    if (memory == null) {
-      memory = new RangeMemory(call.permit());
+  private CompletableFuture<Boolean> growTo(long bytes, boolean isComplete) {
+    if (share == null || claim == null) {
+      share = call.permit().open(Account.REQUESTS);
+      claim = call.permit().newClaim(Account.RANGES);
     }
-    return memory;
+    long headroom = isComplete ? 0 : MemoryPlan.HEADROOM_BYTES;
+    MemoryPool pool = call.permit().pool();
+    reservedBytes = bytes;
+    // With all that a range may have, it never waits again, so it need not queue for the reserve.
+    if (claim.memory.bytes() == 0
+        && share.bytes() > 0
+        && !share.tryResize(Permit.COPIES * bytes, headroom)
+        && pool.reserve().requests() > 0
+        && claim.memory.tryResize(pool.plan().limit(Account.RANGES), 0)) {
+      share.resize(0);
+    }
+    return call.permit()
+        .clientWait()
+        .within(
+            Math.min(call.remainingNanos(), MAX_WAIT_NANOS),
+            claim.grow(share, Permit.COPIES * bytes, headroom, bytes));
   }
 
   private void finish() {
-    if (memory != null) {
-      memory.finish();
+    if (claim != null) {
+      claim.memory.resize(Math.min(claim.memory.bytes(), reservedBytes));
+      claim.leave();
     }
   }
 
@@ -98,14 +120,10 @@ final class RangeCall {
           if (!compacted || attemptsLeft == 1) {
             return CompletableFuture.failedFuture(error);
           }
-          dropPages();
+          pages = new RangePages(range);
+          header = null;
           return attempt(attemptsLeft - 1);
         });
-  }
-
-  private void dropPages() {
-    pages = new RangePages(range);
-    header = null;
   }
 
   private CompletableFuture<RangeResponse> readPage(RangeRequest request) {
@@ -151,29 +169,17 @@ final class RangeCall {
               Status.RESOURCE_EXHAUSTED,
               "the answer has more than " + maxBytes + " bytes; use a limit"));
     }
-    long neededBytes =
-        pages.bytes() + (more.isEmpty() || more.get().getCountOnly() ? 0 : PAGE_BYTES);
-    long waitNanos = Math.min(call.remainingNanos(), MAX_WAIT_NANOS);
+    boolean isComplete = more.isEmpty() || more.get().getCountOnly();
+    long neededBytes = pages.bytes() + (isComplete ? 0 : PAGE_BYTES);
     CompletableFuture<Boolean> reserved =
         neededBytes <= FIRST_PAGE_BYTES
             ? CompletableFuture.completedFuture(true)
-            : memory().growTo(Math.min(neededBytes * memoryFactor, maxMemory), waitNanos);
-
-    if (reserved == null) {
-      dropPages();
-      return whenGranted(memory().awaitTurn(waitNanos), () -> readPage(pages.first()));
-    }
-    return whenGranted(
-        reserved,
-        () ->
-            more.map(this::readPage)
-                .orElseGet(() -> CompletableFuture.completedFuture(response())));
-  }
-
-  private static CompletableFuture<RangeResponse> whenGranted(
-      CompletableFuture<Boolean> granted, Supplier<CompletableFuture<RangeResponse>> then) {
-    return granted.thenCompose(inTime ->
-        inTime ? then.get() : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests()));
+            : growTo(Math.min(neededBytes * memoryFactor, maxMemory), isComplete);
+    return reserved.thenCompose(inTime ->
+        inTime
+            ? more.map(this::readPage)
+                .orElseGet(() -> CompletableFuture.completedFuture(response()))
+            : CompletableFuture.failedFuture(EtcdErrors.tooManyRequests()));
   }
 
   private RangeResponse response() {

@@ -17,7 +17,7 @@ import org.jspecify.annotations.Nullable;
  * user that it names.
  */
 public final class CertificateCheck {
-  private static final Set<String> PROBE_PATHS = Set.of("/livez", "/reachz", "/readyz", "/health");
+  static final Set<String> PROBE_PATHS = Set.of("/livez", "/reachz", "/readyz", "/health");
   private static final Set<Role> CLIENT_ROLES = Set.of(Role.ADMIN, Role.CLIENT, Role.USER);
 
   private CertificateCheck() {}

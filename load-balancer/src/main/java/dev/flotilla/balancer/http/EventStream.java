@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.http;
 
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
@@ -17,9 +16,7 @@ import java.util.function.Supplier;
 public final class EventStream {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The estimated heap of a watch on sharded keys, and of its part in one group. */
-  private static final int WATCH_BYTES = 1 << 10;
-
+  /** The estimated heap of a watch's part in one group. */
   private static final int GROUP_WATCH_BYTES = 300;
 
   private record Key(String format, Object event) {}
@@ -36,8 +33,8 @@ public final class EventStream {
 
   /** Counts the request as a watch on so many groups. Fails with 429 if too many are open. */
   public void admitWatch(int groups) {
-    if (!permit.watchMemory().tryAdd(WATCH_BYTES + (long) groups * GROUP_WATCH_BYTES)
-        || !permit.countAs(RequestKind.WAITING)) {
+    if (!permit.watchMemory().tryAdd((long) groups * GROUP_WATCH_BYTES)
+        || !permit.tryStartWaiting()) {
       throw HttpProblem.overloaded("too many watches are open");
     }
   }

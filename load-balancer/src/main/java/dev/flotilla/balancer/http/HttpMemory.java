@@ -25,7 +25,7 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   private long receivedBytes;
   private long maxCountedBytes = Long.MAX_VALUE;
   private long unsentBytes;
-  private long waitingBytes;
+  private boolean isWaiting;
 
   HttpMemory(AdmissionControl admission, Holdings holdings, Channel channel) {
     this.buffers =
@@ -51,20 +51,19 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   }
 
   /**
-   * Returns a counted copy of a part of a body that waits for memory. The part itself would keep a
-   * whole network buffer in direct memory.
+   * Returns a copy of a part of a body that waits for memory. The part itself would keep a whole
+   * network buffer in direct memory.
    */
   HttpContent copyWaiting(HttpContent part) {
     HttpContent copy = part.replace(Unpooled.wrappedBuffer(ByteBufUtil.getBytes(part.content())));
     copy.setDecoderResult(part.decoderResult());
-    waitingBytes += copy.content().readableBytes();
-    update();
+    isWaiting = true;
     return copy;
   }
 
   /** Returns the message to queue in place of this one, which is a copy while a body waits. */
   Object forQueue(Object message) {
-    if (waitingBytes == 0 || !(message instanceof HttpContent part)) {
+    if (!isWaiting || !(message instanceof HttpContent part)) {
       return message;
     }
     HttpContent copy = copyWaiting(part);
@@ -73,8 +72,7 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   }
 
   void onWaitEnded() {
-    waitingBytes = 0;
-    update();
+    isWaiting = false;
   }
 
   void onRequestEnded() {
@@ -89,6 +87,6 @@ final class HttpMemory extends ChannelInboundHandlerAdapter {
   }
 
   private void update() {
-    buffers.setHeapBytes(Math.min(receivedBytes, maxCountedBytes) + waitingBytes + unsentBytes);
+    buffers.setHeapBytes(Math.min(receivedBytes, maxCountedBytes) + unsentBytes);
   }
 }

@@ -1,11 +1,9 @@
 package dev.flotilla.balancer.http;
 
-import dev.flotilla.balancer.access.Privilege;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.common.admission.Presence;
 import io.netty.buffer.ByteBuf;
@@ -21,12 +19,15 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An authenticated HTTP request. Memory is reserved and allocated as the body arrives, and handlers
- * see the request only once it is complete.
+ * An authenticated HTTP request. Memory is allocated as the body arrives, and handlers see the
+ * request only once it is complete.
  */
 public final class WebRequest {
   private static final String TIMEOUT = "X-Timeout";
   private static final AsciiString TRACE_PARENT = AsciiString.cached(TraceParent.PARENT_HEADER);
+
+  /** The most that one read of the network adds to a body that waits for memory. */
+  private static final int READ_BYTES = 64 << 10;
 
   private static final CompletableFuture<Boolean> NO_WAIT = CompletableFuture.completedFuture(true);
 
@@ -41,8 +42,9 @@ public final class WebRequest {
   private byte[] body = {};
   private int received;
   private @Nullable LargeBody largeBody;
-  private boolean hasAwaitedMemory;
+  private int reservedBytes = AdmissionControl.SMALL_BYTES;
   private CompletableFuture<Boolean> memoryWait = NO_WAIT;
+  private boolean hasWaited;
   private boolean isComplete;
   private long waitingSinceNanos;
 
@@ -128,8 +130,7 @@ public final class WebRequest {
    */
   public CompletableFuture<Boolean> reserve(int bytes) {
     long timeoutNanos = timeoutNanos();
-    CompletableFuture<Boolean> granted = permit.bodyMemory().add((long) Permit.COPIES * bytes);
-    return permit.clientWait().awaitMemory(granted, timeoutNanos, connection.loop());
+    return permit.clientWait().awaitMemory(permit.reserve(bytes), timeoutNanos, connection.loop());
   }
 
   /**
@@ -159,7 +160,7 @@ public final class WebRequest {
    */
   void admit() {
     if (policy.admitted()) {
-      requireAdmitted(permit.countOperation() && permit.tryCharge(expectedBytes()));
+      requireAdmitted(permit.tryStart(expectedBytes()));
     }
     if (maxBodyBytes == 0) {
       return;
@@ -188,32 +189,29 @@ public final class WebRequest {
   }
 
   /**
-   * Returns null if the next chunk may be {@linkplain #add added} now. While memory is short, a
-   * large body waits in its socket until there is room for all the rest.
+   * Returns null if the next chunk may be {@linkplain #add added} now. A large body reserves its
+   * announced length at once, or else what has arrived, and waits in its socket for that.
    *
    * @throws HttpProblem with status 429 if there is no memory even to wait
    */
   @Nullable CompletableFuture<?> awaitMemory(int chunkBytes) {
     int needed = received + chunkBytes;
-    if (hasAwaitedMemory || needed <= AdmissionControl.SMALL_BYTES || needed > maxBodyBytes) {
+    if (!memoryWait.getNow(false) || needed <= reservedBytes || needed > maxBodyBytes) {
       return null;
     }
     if (largeBody == null) {
       largeBody = new LargeBody(permit, policy.destination().apply(this), expectedBytes());
     }
-    if (largeBody.tryReservePart(needed)) {
-      return null;
-    }
-    hasAwaitedMemory = true;
     waitingSinceNanos = connection.now();
-    int bytes =
-        contentLength > 0 ? contentLength : Math.min(maxBodyBytes, LargeBody.HALF_SHARE_BYTES);
+    reservedBytes = Math.max(needed, contentLength);
     long timeoutNanos = policy.memoryTimeoutNanos().applyAsLong(this);
-    memoryWait = largeBody.reserve(Math.max(needed, bytes), timeoutNanos, connection.loop());
+    memoryWait = largeBody.reserve(reservedBytes, timeoutNanos, connection.loop());
     if (memoryWait.isDone()) {
       return null;
     }
-    requireAdmitted(connection.memory.buffers.tryHoldWaiting(chunkBytes));
+    requireAdmitted(
+        hasWaited || permit.tryHoldWaiting(Math.min(READ_BYTES, expectedBytes() - received)));
+    hasWaited = true;
     return memoryWait;
   }
 
@@ -240,7 +238,7 @@ public final class WebRequest {
       throw tooLarge();
     }
     int needed = received + count;
-    if (largeBody != null && !(memoryWait.getNow(false) && largeBody.tryReserve(needed))) {
+    if (!memoryWait.getNow(false)) {
       throw HttpProblem.overloaded("the requests in flight use all memory for requests");
     }
     if (needed > body.length) {
@@ -251,21 +249,16 @@ public final class WebRequest {
   }
 
   /**
-   * Completes the body, and counts a health probe or an operator's request as in flight. Such small
-   * requests count only once fully received, so stalled senders cannot exhaust their limit.
+   * Completes the body, and admits an operator's request. That happens only now, so that stalled
+   * senders cannot exhaust the limit. A health probe needs no more memory than its connection.
    *
    * @throws HttpProblem with status 429 if too many are in flight
    */
   void complete() {
     isComplete = true;
     waitingSinceNanos = connection.now();
-    if (!policy.admitted()) {
-      requireAdmitted(
-          permit.countAs(
-              policy.level() == Privilege.ANYONE ? RequestKind.PROBE : RequestKind.QUERY));
-    }
-    if (largeBody != null) {
-      largeBody.trimTo(received);
+    if (!policy.admitted() && !CertificateCheck.PROBE_PATHS.contains(path)) {
+      requireAdmitted(permit.tryStartQuery());
     }
     body = received == body.length ? body : Arrays.copyOf(body, received);
   }

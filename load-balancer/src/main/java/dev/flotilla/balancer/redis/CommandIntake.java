@@ -2,7 +2,6 @@ package dev.flotilla.balancer.redis;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.AdmissionControl;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.redis.batch.CommitSizing;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandSpec;
@@ -60,9 +59,6 @@ final class CommandIntake {
   /** The time at which the wait began, or the connections ahead last made progress. */
   private long progressNanos;
 
-  /** The last reading of the counter that rises when the connections ahead make progress. */
-  private long seenProgress;
-
   /**
    * This connection's position among those of its event loop that wait for admission, or 0 if it
    * has none. The position is kept for a whole command or MULTI.
@@ -107,7 +103,7 @@ final class CommandIntake {
   }
 
   void onReply(ReceivedCommand command, long replyBytes) {
-    memory.queuedBytes -= command.heapBytes;
+    memory.onAnswered(command.heapBytes);
     window =
         Math.clamp(WINDOW_BYTES / Math.max(1, replyBytes), 1, Math.min(MAX_WINDOW, window + 1));
   }
@@ -226,7 +222,7 @@ final class CommandIntake {
       return rejectIfTimedOut(VALUE_LIMIT_UNKNOWN, now);
     }
     if (command != null && command.spec.needsCluster() && !connection.isBlocked()) {
-      var _ = quota.countAs(RequestKind.REDIS_COMMANDS);
+      quota.countAsRunning();
     }
     reader.consume();
     retriesRead = false;
@@ -274,9 +270,7 @@ final class CommandIntake {
 
   /** Like {@link #rejectIfTimedOut}, but restarts the timeout as the connections ahead progress. */
   private boolean awaitMemory(long now) {
-    long progress = memory.progressAhead(retriesRead);
-    if (progress != seenProgress && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
-      seenProgress = progress;
+    if (memory.isAdvancing() && now - waitingSinceNanos < MAX_MEMORY_WAIT_NANOS) {
       progressNanos = now;
     }
     return rejectIfTimedOut(

@@ -86,6 +86,10 @@ final class CommandReader {
     return next instanceof Decoded.Command decoded ? decoded.heapBytes() : decoder.heapBytes();
   }
 
+  int announcedBytes() {
+    return decoder.announcedBytes();
+  }
+
   /** Returns the completely received arguments of the current command. */
   List<ByteString> commandArgs() {
     return next instanceof Decoded.Command decoded ? decoded.arguments() : decoder.argumentsSoFar();

@@ -4,18 +4,18 @@ import dev.flotilla.balancer.access.Principal;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.Caller;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
-/** The caller of a Redis connection, and its one place among the requests in flight. */
+/** The caller of a Redis connection, and its place in the gauges of running and waiting calls. */
 final class ConnectionQuota implements AutoCloseable {
 
   private final AdmissionControl admission;
 
-  /** The handle for all reservations. It counts as in flight only after {@link #countAs}. */
+  /** The handle for all reservations. */
   private volatile Permit permit;
 
-  private @Nullable RequestKind countedKind;
+  private @Nullable AtomicInteger gauge;
   private boolean closed;
 
   ConnectionQuota(AdmissionControl admission, String address) {
@@ -36,18 +36,26 @@ final class ConnectionQuota implements AutoCloseable {
     }
   }
 
-  /** Counts the connection as an in-flight request of this kind, or returns false at its limit. */
-  boolean countAs(RequestKind kind) {
-    if (countedKind != kind && permit.countAs(kind)) {
-      countedKind = kind;
+  void countAsRunning() {
+    countIn(admission.inFlight);
+  }
+
+  void countAsWaiting() {
+    countIn(admission.waiting);
+  }
+
+  private void countIn(AtomicInteger next) {
+    if (!next.equals(gauge) && !closed) {
+      stopCounting();
+      gauge = next;
+      next.incrementAndGet();
     }
-    return countedKind == kind;
   }
 
   void stopCounting() {
-    if (countedKind != null) {
-      permit.stopCounting();
-      countedKind = null;
+    if (gauge != null) {
+      gauge.decrementAndGet();
+      gauge = null;
     }
   }
 
@@ -60,7 +68,6 @@ final class ConnectionQuota implements AutoCloseable {
   private void release() {
     permit.close();
     admission.disconnect(permit.caller());
-
-    countedKind = null;
+    stopCounting();
   }
 }

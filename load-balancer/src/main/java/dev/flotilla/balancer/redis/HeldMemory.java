@@ -23,6 +23,11 @@ record HeldMemory(
   }
 
   @Override
+  public long announcedBytes() {
+    return reader.announcedBytes();
+  }
+
+  @Override
   public long retainedBytes() {
     return client.session.retainedBytes();
   }

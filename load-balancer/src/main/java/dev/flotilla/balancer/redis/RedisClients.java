@@ -7,7 +7,6 @@ import dev.flotilla.balancer.load.LimitUse;
 import dev.flotilla.control.load.NearlyFullLimits;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.SharedBuffers;
-import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.resp.Broadcast;
 import dev.flotilla.redis.resp.InputLimits;
 import io.netty.buffer.Unpooled;
@@ -54,8 +53,6 @@ final class RedisClients {
   private final RedisMetrics metrics;
   private final InputLimits inputLimits;
 
-  final ConnectionMemory.Queues memoryQueues;
-
   final SharedBuffers<Broadcast> broadcasts;
 
   private final long startNanos;
@@ -86,7 +83,6 @@ final class RedisClients {
     this.inputLimits =
         InputLimits.forJobMemory(pool.plan().commandBytes())
             .withMaxValueBytes(host.admission().limits().maxRedisValueBytes());
-    this.memoryQueues = new ConnectionMemory.Queues(pool);
     this.broadcasts = new SharedBuffers<>(pool, messages -> messages.heapBytes);
     this.startNanos = host.nanoTime();
     host.admission()

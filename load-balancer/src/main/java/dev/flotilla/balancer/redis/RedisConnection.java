@@ -3,7 +3,6 @@ package dev.flotilla.balancer.redis;
 import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.ConnectionBuffers;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.tls.TlsDetector;
 import dev.flotilla.control.balancers.BalancerMembership;
@@ -137,7 +136,8 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     this.client =
         new RedisClient(clients.ids.next(), this, loop, channel, identity, sessions, port);
     HeldMemory held = new HeldMemory(client, quota, reader, writer, buffers);
-    this.memory = new ConnectionMemory(clients.memoryQueues, holdings, host, held, this);
+    this.memory =
+        new ConnectionMemory(admission.memory(), client.session.source, holdings, host, held, this);
     this.intake = new CommandIntake(client, clients, service, quota, memory, reader);
     this.timeouts = new ConnectionTimeouts(client, reader, writer, memory, intake, now());
     loop.add(this);
@@ -447,14 +447,11 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
   }
 
   @Override
-  public boolean beginWaiting() {
-    if (!quota.countAs(RequestKind.WAITING)) {
-      return false;
-    }
+  public void beginWaiting() {
+    quota.countAsWaiting();
     clients.metrics().blocked.incrementAndGet();
     wait = Wait.BLOCKED;
     scheduleProcessing();
-    return true;
   }
 
   @Override

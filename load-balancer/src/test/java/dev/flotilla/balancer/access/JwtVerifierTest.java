@@ -25,7 +25,6 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.AuditTrail;
 import dev.flotilla.balancer.admission.NoGroups;
 import dev.flotilla.balancer.admission.Permit;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.testing.Fuzzer;
@@ -112,7 +111,7 @@ final class JwtVerifierTest {
     String bearer = "Bearer " + signed(claims());
     Principal principal = access.identify(access.rules(), bearer).orElseThrow();
     KeyInterval watched = KeyInterval.ofPrefix(ByteString.copyFromUtf8("app/"));
-    try (Permit watch = gate.tryAdmit(gate.connect("10.0.0.1", principal), RequestKind.WAITING)) {
+    try (Permit watch = gate.tryAdmit(gate.connect("10.0.0.1", principal))) {
       assertThat(watch.permissions().mayRead(watched)).isTrue();
       assertThat(watch.permissions().mayWrite(watched))
           .as("a right of the cluster's user admin")

@@ -14,6 +14,8 @@ import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.common.operation.Conditions;
+import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.Compact;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -99,7 +101,10 @@ final class AuditTrailTest {
   void theLogLineOfADenialIsBoundedInSize() throws InterruptedException {
     try (AuditTrail trail = new AuditTrail(AuditTrail.Options.DEFAULT, written::add, meters)) {
       List<ByteString> keys = Collections.nCopies(200, ByteString.copyFrom(new byte[1_000]));
-      trail.logDenial(new Caller(new Usage("a"), "a", null), "/".repeat(10_000), keys);
+      trail.logDenial(
+          new Caller(new Usage("a", new MemoryPool(MemoryPlan.SMALLEST)), "a", null),
+          "/".repeat(10_000),
+          keys);
       assertThat(written.poll(10, TimeUnit.SECONDS))
           .hasSizeLessThan(4_000)
           .contains("\"more_keys\":196");
@@ -136,7 +141,7 @@ final class AuditTrailTest {
         };
     try (AuditTrail trail =
         new AuditTrail(new AuditTrail.Options(Operations.ALL, false), stuck, meters)) {
-      Caller caller = new Caller(new Usage("a"), "a", null);
+      Caller caller = new Caller(new Usage("a", new MemoryPool(MemoryPlan.SMALLEST)), "a", null);
       for (int i = 0; i < 10_000; i++) {
         assertThat(trail.logOperation(caller, "get", List.of(ByteString.EMPTY))).isTrue();
       }

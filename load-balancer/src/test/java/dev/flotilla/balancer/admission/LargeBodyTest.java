@@ -17,8 +17,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 final class LargeBodyTest {
   private static final AdmissionLimits LIMITS =
-      new AdmissionLimits(
-          4_096, ValueLimits.MAX_BYTES, 8_192, MemoryPlan.SMALLEST, Duration.ofSeconds(5));
+      new AdmissionLimits(4_096, ValueLimits.MAX_BYTES, MemoryPlan.SMALLEST, Duration.ofSeconds(5));
 
   private final AdmissionControl gate =
       TestGates.open(new NoGroups(), LIMITS, new SimpleMeterRegistry());
@@ -26,7 +25,7 @@ final class LargeBodyTest {
 
   @ParameterizedTest
   @ValueSource(ints = {1, 4})
-  void aQueueOfBodiesLeavesRoomForTheLargestResponse(int callers) {
+  void aQueueOfBodiesLeavesRoomForTheLargestValueAndEachGetsItsResponse(int callers) {
     List<Permit> permits = new ArrayList<>();
     for (int i = 0; i < 200; i++) {
       int bytes = i % 2 == 0 ? 1_000_000 : 100_000;
@@ -36,9 +35,9 @@ final class LargeBodyTest {
 
     for (Permit oldest : permits) {
       try (Permit withoutBody = gate.tryAdmit(oldest.caller())) {
-        assertThat(withoutBody.tryReserve(TxnLimits.MAX_BYTES)).isTrue();
+        assertThat(withoutBody.tryReserve(ValueLimits.MAX_BYTES)).isTrue();
       }
-      assertThat(oldest.tryReserve(TxnLimits.MAX_BYTES)).isTrue();
+      assertThat(oldest.reserve(TxnLimits.MAX_BYTES)).isCompletedWithValue(true);
       oldest.close();
     }
   }

@@ -14,16 +14,19 @@ import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.memory.Account;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
@@ -31,7 +34,11 @@ final class PermitTest {
   private static final int MEGABYTE = 1 << 20;
 
   private final AdmissionControl gate =
-      TestGates.open(new NoGroups(), TestGates.LIMITS, new SimpleMeterRegistry());
+      TestGates.open(
+          new NoGroups(),
+          new AdmissionLimits(
+              4_096, MEGABYTE, MemoryPlan.forHeap(371 * MEGABYTE), Duration.ofSeconds(5)),
+          new SimpleMeterRegistry());
 
   /** A multi-page read may continue briefly after its client has disconnected. */
   @Test
@@ -72,14 +79,14 @@ final class PermitTest {
                 (int) gate.memory().plan().callerLimit(Account.REQUESTS) / Permit.COPIES, 1))
         .isCompletedWithValue(true);
 
-    Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
+    Permit stream = gate.tryAdmit(gate.connect("somebody"));
 
     assertThat(stream.watchMemory().tryAdd(MEGABYTE)).isTrue();
   }
 
   @Test
   void watchesAreLimitedAndLeaveRoomForLargeValues() {
-    Permit stream = gate.tryAdmit(gate.connect("somebody"), RequestKind.WAITING);
+    Permit stream = gate.tryAdmit(gate.connect("somebody"));
     assertThat(stream.watchMemory().tryAdd(gate.memory().plan().callerLimit(Account.WATCHES)))
         .isTrue();
     assertThat(stream.watchMemory().tryAdd(1)).isFalse();
@@ -90,51 +97,54 @@ final class PermitTest {
     assertThat(gate.memoryBytes()).isEqualTo(Permit.COPIES * MEGABYTE);
   }
 
+  private long admitAll(String caller, Predicate<Permit> start) {
+    Caller sender = gate.connect(caller);
+    return Stream.generate(() -> gate.newUncountedPermit(sender)).takeWhile(start).count();
+  }
+
   @Test
-  void eachRequestKindHasAnIndependentLimit() {
-    TestGates.fillConnectionMemory(gate);
-    Caller caller = gate.connect("somebody");
+  void greedyCallersLeaveRoomForOthersAndForTheirOwnQueriesAndWatches() {
+    assertThat(admitAll("greedy", permit -> permit.tryStart(100))).isGreaterThan(20_000);
+    assertThat(admitAll("greedy", Permit::tryStartQuery)).isBetween(10L, 64L);
+    assertThat(admitAll("greedy", Permit::tryStartWaiting)).isGreaterThan(30_000);
+
+    assertThat(admitAll("modest", permit -> permit.tryStart(100))).isGreaterThan(100);
+    assertThat(admitAll("modest", Permit::tryStartWaiting)).isGreaterThan(10_000);
+    assertThat(gate.memory().freeBytes(Account.OPERATIONS)).isPositive();
+  }
+
+  @Test
+  void theDocumentedNumberOfReadsFits() {
     assertThat(
-            Stream.of(
-                    RequestKind.BATCHED,
-                    RequestKind.OPERATION,
-                    RequestKind.WAITING,
-                    RequestKind.QUERY,
-                    RequestKind.PROBE)
-                .map(kind ->
-                    Stream.generate(() -> gate.tryAdmit(caller, kind))
-                        .takeWhile(Objects::nonNull)
-                        .count()))
-        .containsExactly(1_024L, 1_024L, 10_000L, 64L, 16L);
+            admitAll("app", permit -> permit.tryStart(0) && permit.tryCharge(Permit.VALUE_BYTES)))
+        .isGreaterThan(6_000);
   }
 
   @Test
-  void oneCallerDoesNotTakeAllMemoryForWaiting() {
-    Permit greedy = gate.tryAdmit(gate.connect("greedy"));
-    boolean hasRoom = true;
-    while (hasRoom) {
-      hasRoom = gate.tryHoldWaiting(greedy.open(Account.CONNECTIONS), MEGABYTE);
-    }
-    Permit modest = gate.tryAdmit(gate.connect("modest"));
+  void aCallThatBecomesLongLivedIsNoOperation() {
+    Permit watch = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(gate.memory().usedBytes(Account.OPERATIONS)).isPositive();
 
-    assertThat(gate.tryHoldWaiting(modest.open(Account.CONNECTIONS), 32 << 10)).isTrue();
+    assertThat(watch.tryStartWaiting()).isTrue();
+
+    assertThat(gate.memory().usedBytes(Account.OPERATIONS)).isZero();
+    assertThat(List.of(gate.inFlight.get(), gate.waiting.get())).containsExactly(0, 1);
+    watch.close();
+    assertThat(gate.waiting.get() + gate.memoryBytes()).isZero();
   }
 
   @Test
-  void aChargeEndsWithItsCount() {
-    List<Permit> charged = children(gate.tryAdmit(gate.connect("somebody"))).reversed();
-    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isPositive();
+  void aCallThatHasTheReserveCannotBecomeLongLived() {
+    Permit watch = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(watch.newClaim(Account.LARGE).tryAcquire()).isTrue();
 
-    assertThat(charged.getFirst().countAs(RequestKind.WAITING)).isTrue();
-    charged.stream().skip(1).forEach(Permit::stopCounting);
-
-    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isZero();
+    assertThat(watch.tryStartWaiting()).isFalse();
   }
 
   @Test
   void stuckBatchesDoNotMakeAnotherOneSequential() {
     Permit stuck = gate.tryAdmit(gate.connect("somebody"));
-    assertThat(children(stuck)).hasSizeBetween(1_023, 1_100);
+    assertThat(children(stuck)).hasSizeBetween(3_000, 4_096);
     Permit other = gate.tryAdmit(gate.connect("somebody"));
 
     List<Permit> running = children(other);

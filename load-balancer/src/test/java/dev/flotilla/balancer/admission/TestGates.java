@@ -48,11 +48,9 @@ public final class TestGates {
         service, limits, queue, new AccessControl(access, null), audit, registry);
   }
 
-  /** Leaves no memory for operations beyond those that are only counted. */
-  public static void fillConnectionMemory(AdmissionControl gate) {
-    gate.memory()
-        .open(Account.CONNECTIONS)
-        .resize(gate.memory().plan().limit(Account.CONNECTIONS) / 2);
+  /** Leaves no memory for operations beyond each caller's first. */
+  public static void fillOperationMemory(AdmissionControl gate) {
+    gate.memory().open(Account.OPERATIONS).resize(gate.memory().freeBytes(Account.OPERATIONS));
   }
 
   public static Permit permit() {

@@ -8,6 +8,7 @@ import dev.flotilla.balancer.admission.TestGates;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import java.net.http.HttpResponse;
 import java.time.Duration;
@@ -169,13 +170,15 @@ final class BatchApiTest {
   @Test
   void writesReachTheRouterTogetherAsFarAsTheCallersShareAllows() {
     AdmissionLimits limits =
-        new AdmissionLimits(
-            4_096, 1 << 20, 800, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
+        new AdmissionLimits(4_096, 1 << 20, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(KV, limits)) {
-      TestGates.fillConnectionMemory(api.gate);
-      api.call("POST", "/v1/kv:batch", operations(250), "Content-Type", "application/json");
+      api.gate
+          .memory()
+          .open(Account.OPERATIONS)
+          .resize(limits.memory().limit(Account.OPERATIONS) / 2);
+      api.call("POST", "/v1/kv:batch", operations(150), "Content-Type", "application/json");
     }
-    assertThat(KV.startedTogether).containsExactly(100, 100, 50);
+    assertThat(KV.startedTogether).containsExactly(65, 65, 20);
   }
 
   @Test
@@ -255,10 +258,9 @@ final class BatchApiTest {
   @Test
   void aBatchGoesOnOneByOneWhileItsCallerHasTooManyOperationsInFlight() {
     AdmissionLimits limits =
-        new AdmissionLimits(
-            4_096, 1 << 20, 4, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
+        new AdmissionLimits(4_096, 1 << 20, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(KV, limits)) {
-      TestGates.fillConnectionMemory(narrow.gate);
+      TestGates.fillOperationMemory(narrow.gate);
       String results =
           narrow
               .call("POST", "/v1/kv:batch", operations(200), "Content-Type", "application/json")

@@ -254,9 +254,9 @@ final class FormApiTest {
   void moreRequestsThanFitInMemoryAreRefusedAtOnce() throws Exception {
     FakeKv slow = new FakeKv(1);
     AdmissionLimits one =
-        new AdmissionLimits(4_096, 1 << 20, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
+        new AdmissionLimits(4_096, 1 << 20, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi narrow = new TestApi(slow, one)) {
-      TestGates.fillConnectionMemory(narrow.gate);
+      TestGates.fillOperationMemory(narrow.gate);
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<HttpResponse<String>> first =
           CompletableFuture.supplyAsync(() -> narrow.form("k", "SET|k|v"));

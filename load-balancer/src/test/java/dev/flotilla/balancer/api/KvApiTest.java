@@ -447,7 +447,7 @@ final class KvApiTest {
   void theLongestKeysAreListedInPages() {
     AdmissionLimits limits =
         new AdmissionLimits(
-            64 << 10, 1 << 20, 8, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
+            64 << 10, 1 << 20, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
     String prefix = "%00".repeat((64 << 10) - 1);
     try (TestApi api = new TestApi(KV, limits)) {
       api.call("PUT", "/v1/kv/" + prefix + "a", "");

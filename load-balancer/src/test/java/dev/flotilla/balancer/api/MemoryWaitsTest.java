@@ -21,7 +21,9 @@ import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -33,8 +35,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 final class MemoryWaitsTest {
   private static final int MIB = 1 << 20;
   private static final AdmissionLimits LIMITS =
-      new AdmissionLimits(
-          4_096, 4 * MIB, 8_192, MemoryPlan.forHeap(368 * MIB), Duration.ofSeconds(5));
+      new AdmissionLimits(4_096, 4 * MIB, MemoryPlan.forHeap(368 * MIB), Duration.ofSeconds(5));
 
   private final FakeKv kv = new FakeKv(1);
   private final AdmissionControl gate = TestGates.open(kv, LIMITS, new SimpleMeterRegistry());
@@ -110,6 +111,30 @@ final class MemoryWaitsTest {
   }
 
   @Test
+  void chunkedBodiesThatTogetherExceedTheirShareAllArrive() {
+    List<TestConnection> uploads =
+        Stream.generate(() -> start("PUT /v1/kv/k", "Transfer-Encoding: chunked\r\n"))
+            .limit(14)
+            .toList();
+    byte[] chunk = ("40000\r\n" + "x".repeat(0x40000) + "\r\n").getBytes(US_ASCII);
+
+    for (int part = 0; part < 16; part++) {
+      uploads.forEach(upload -> upload.send(chunk));
+    }
+    assertThat(gate.memory().reserve().requests()).isGreaterThan(1);
+    uploads.forEach(upload -> upload.send("0\r\n\r\n".getBytes(US_ASCII)));
+
+    Set<TestConnection> served = new HashSet<>();
+    for (int round = 0; round < uploads.size(); round++) {
+      uploads.stream()
+          .filter(upload -> upload.received().startsWith("HTTP/1.1 20"))
+          .forEach(served::add);
+    }
+    assertThat(served).hasSameSizeAs(uploads);
+    assertThat(gate.memoryBytes() + gate.memory().reserve().requests()).isZero();
+  }
+
+  @Test
   void aChunkedBatchReservesOnlyWhatHasArrived() {
     start("POST /v1/kv:batch", "Content-Length: " + (MIB + 1) + "\r\n").send(new byte[MIB]);
     long othersBytes = gate.memoryBytes();
@@ -134,7 +159,7 @@ final class MemoryWaitsTest {
   @Test
   void aBodyIsRefusedIfThereIsNoMemoryEvenToWait() {
     fillMemory();
-    TestGates.fillConnectionMemory(gate);
+    TestGates.fillOperationMemory(gate);
     TestConnection client = startPut(MIB);
 
     client.send(new byte[32 << 10]);
@@ -153,7 +178,7 @@ final class MemoryWaitsTest {
         sockets.add(new Socket("127.0.0.1", api.uri("/").getPort()));
         sockets.getLast().getOutputStream().write((head + "x".repeat(50_000)).getBytes(US_ASCII));
       }
-      await().until(() -> api.gate.memory().usedBytes(Account.CONNECTIONS) > 1_000 * 40_000);
+      await().until(() -> api.gate.memory().usedBytes(Account.OPERATIONS) > 1_000 * 45_000);
 
       others.close();
 

@@ -242,9 +242,9 @@ final class OpenApiTest {
   private void overloaded(String path) {
     FakeKv slow = new FakeKv(1);
     AdmissionLimits one =
-        new AdmissionLimits(64, 64, 1, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
+        new AdmissionLimits(64, 64, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5));
     try (TestApi api = new TestApi(slow, one)) {
-      TestGates.fillConnectionMemory(api.gate);
+      TestGates.fillOperationMemory(api.gate);
       CompletableFuture<KvAnswer> held = slow.hold();
       CompletableFuture<?> first =
           CompletableFuture.runAsync(() -> api.call("GET", "/v1/kv/k", ""));

@@ -76,7 +76,7 @@ final class PermitQueueingTest {
   @Test
   void errorsAreNotDelayedWhileOtherRequestsNeedTheMemory() {
     kv.loseLeader(1);
-    TestGates.fillConnectionMemory(gate);
+    TestGates.fillOperationMemory(gate);
 
     failAtOnce(400);
   }

@@ -110,7 +110,7 @@ final class PrefixDeleteApiTest {
     int memoryBytes = 64 << 20;
     AdmissionLimits limits =
         new AdmissionLimits(
-            4_096, 1 << 20, 8_192, MemoryPlan.forHeap(4 * memoryBytes), Duration.ofMillis(1));
+            4_096, 1 << 20, MemoryPlan.forHeap(4 * memoryBytes), Duration.ofMillis(1));
     try (TestApi api = new TestApi(KV, limits);
         Permit other = api.gate.newUncountedPermit(api.gate.connect("other"))) {
       other.adjustReservation(0, memoryBytes);

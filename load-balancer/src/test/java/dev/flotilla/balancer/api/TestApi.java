@@ -42,8 +42,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 /** The real HTTP API on a free port, backed by a fake database. */
 final class TestApi implements AutoCloseable {
   static final AdmissionLimits LIMITS =
-      new AdmissionLimits(
-          4_096, 1 << 20, 8_192, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
+      new AdmissionLimits(4_096, 1 << 20, MemoryPlan.forHeap(256 << 20), Duration.ofSeconds(5));
 
   private static final Duration DRAIN = Duration.ofSeconds(2);
   private static final Network NETWORK = new Network(1);

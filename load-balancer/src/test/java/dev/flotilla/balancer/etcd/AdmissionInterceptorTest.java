@@ -33,7 +33,7 @@ final class AdmissionInterceptorTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 4, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
   private final AdmissionInterceptor admission = new AdmissionInterceptor(gate);
@@ -41,7 +41,7 @@ final class AdmissionInterceptorTest {
 
   @BeforeEach
   void leaveNoMemoryForMoreOperations() {
-    TestGates.fillConnectionMemory(gate);
+    TestGates.fillOperationMemory(gate);
   }
 
   @Test

@@ -72,8 +72,7 @@ final class EtcdAccessTest {
 
   /** A caller's requests may hold 32 MiB. */
   private static final AdmissionLimits LIMITS =
-      new AdmissionLimits(
-          4_096, 1 << 20, 8_192, MemoryPlan.forHeap(512 << 20), Duration.ofSeconds(5));
+      new AdmissionLimits(4_096, 1 << 20, MemoryPlan.forHeap(512 << 20), Duration.ofSeconds(5));
 
   private static final TestEtcd ETCD =
       new TestEtcd(

@@ -16,6 +16,7 @@ import dev.flotilla.common.admission.Demand;
 import dev.flotilla.common.admission.Ticket;
 import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.GrantLease;
@@ -49,7 +50,7 @@ final class RangeCallTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
 
   private final Permit permit = gate.tryAdmit(gate.connect("somebody"));
@@ -208,8 +209,7 @@ final class RangeCallTest {
     AdmissionControl ofABalancer =
         TestGates.open(
             new NoGroups(),
-            new AdmissionLimits(
-                64, 64, 8, MemoryPlan.forHeap(360 * MEGABYTE), Duration.ofSeconds(5)),
+            new AdmissionLimits(64, 64, MemoryPlan.forHeap(360 * MEGABYTE), Duration.ofSeconds(5)),
             new SimpleMeterRegistry());
     EtcdCall call =
         new EtcdCall(ofABalancer.tryAdmit(ofABalancer.connect("somebody")), null, false);
@@ -243,6 +243,17 @@ final class RangeCallTest {
 
     assertThat(reads).allMatch(read -> read.isDone() && read.join().getKvsCount() == 10);
     assertThat(gate.memoryBytes()).isZero();
+  }
+
+  @Test
+  void aLargeAnswerDoesNotWaitForAnotherCallersSlowUpload() {
+    putMegabytes(14);
+    Permit upload = gate.tryAdmit(gate.connect("other"));
+    assertThat(upload.newClaim(Account.LARGE).tryAcquire()).isTrue();
+
+    assertThat(readAll()).isCompleted();
+
+    assertThat(gate.memoryBytes()).isBetween(14L * MEGABYTE, 15L * MEGABYTE);
   }
 
   @Test

@@ -57,8 +57,7 @@ final class ExchangeKeyspacesTest {
   private final AdmissionControl gate =
       TestGates.open(
           layouts,
-          new AdmissionLimits(
-              4_096, MEGABYTE, 800, MemoryPlan.forHeap(64 << 20), Duration.ofHours(1)),
+          new AdmissionLimits(4_096, MEGABYTE, MemoryPlan.forHeap(64 << 20), Duration.ofHours(1)),
           new SimpleMeterRegistry());
   private final List<Long> timeouts = new ArrayList<>();
   private final ExchangeKeyspaces keyspaces =

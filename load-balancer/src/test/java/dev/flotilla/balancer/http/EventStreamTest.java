@@ -35,7 +35,7 @@ final class EventStreamTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 8, MemoryPlan.SMALLEST, Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, MemoryPlan.SMALLEST, Duration.ofSeconds(5)),
           registry);
   private final MemoryPool pool = gate.memory();
   private final Routes routes = new Routes(List.of(Route.data("GET", "/watch", 0, this::watch)));

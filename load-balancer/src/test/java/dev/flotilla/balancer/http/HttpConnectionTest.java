@@ -33,7 +33,7 @@ final class HttpConnectionTest {
   private final AdmissionControl gate =
       TestGates.open(
           new NoGroups(),
-          new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
+          new AdmissionLimits(64, 64, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
           new SimpleMeterRegistry());
   private final Routes routes =
       new Routes(
@@ -99,7 +99,7 @@ final class HttpConnectionTest {
     channel.writeInbound(read);
 
     assertThat(read.refCnt()).isZero();
-    assertThat(gate.memory().usedBytes(Account.CONNECTIONS)).isEqualTo(64 << 10);
+    assertThat(gate.memory().usedBytes(Account.OPERATIONS)).isGreaterThan(64 << 10);
     others.close();
     channel.runPendingTasks();
     assertThat(gate.memory().usedBytes(Account.CONNECTIONS))
@@ -277,7 +277,7 @@ final class HttpConnectionTest {
   void aDisconnectReleasesTheMemoryOfAPartialBody() {
     send(HEAD + "500000\r\n\r\n" + "x".repeat(400_000));
     assertThat(gate.memoryBytes())
-        .isEqualTo(Permit.COPIES * (400_000L - AdmissionControl.SMALL_BYTES));
+        .isEqualTo(Permit.COPIES * (500_000L - AdmissionControl.SMALL_BYTES));
     channel.close();
     assertThat(gate.memoryBytes()).isZero();
   }

@@ -21,7 +21,7 @@ final class HttpConnectionsTest {
           new Routes(List.of()),
           TestGates.open(
               new NoGroups(),
-              new AdmissionLimits(64, 64, 8, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
+              new AdmissionLimits(64, 64, MemoryPlan.forHeap(64 << 20), Duration.ofSeconds(5)),
               new SimpleMeterRegistry()),
           new SimpleMeterRegistry());
 

@@ -34,13 +34,11 @@ final class LargeInputTest {
 
   @AfterEach
   void allIsGivenBack() throws Exception {
-    RedisClients clients = port.port().clients();
     port.close();
     threads.close();
     assertThat(port.dropped("memory")).isZero();
     assertThat(port.gate().memoryBytes()).isZero();
-    assertThat(port.gate().memory().largeTurns().isUnused()).isTrue();
-    assertThat(clients.memoryQueues.smallInputs().isUnused()).isTrue();
+    assertThat(port.gate().memory().reserve().requests()).isZero();
   }
 
   /** Writes all commands before it reads a reply, as libraries do. */

@@ -10,6 +10,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -224,7 +225,7 @@ final class RedisConnectionTest {
       assertThat(pipelined.substring(0, Math.min(80, pipelined.length())))
           .isEqualTo("-TRYAGAIN the balancer has no memory for the reply");
       RespSocket alone = narrow().write("get large\r\n");
-      await(() -> !port.port().clients().memoryQueues.readRetries().isUnused());
+      await(() -> port.gate().memory().reserve().requests() > 0);
       for (RespSocket client : List.of(unread.getLast(), alone, unread.get(1), unread.get(2))) {
         assertThat(client.read().length()).isGreaterThan(12 << 20);
       }
@@ -236,6 +237,7 @@ final class RedisConnectionTest {
 
   @Test
   void watchedKeysAreCountedUntilTheyAreForgotten() throws IOException {
+    port.level = Levels.MINIMUM;
     RespSocket client = port.connect();
     for (int i = 0; i < 50; i++) {
       assertThat(client.call("WATCH " + i + "k".repeat(4_000))).isEqualTo("+OK");
@@ -272,7 +274,7 @@ final class RedisConnectionTest {
         halves.add(threads.submit(() -> client.write(whole.substring(0, cut))));
         clients.add(client);
       }
-      await(() -> !port.gate().memory().largeTurns().isUnused());
+      await(() -> port.gate().memory().reserve().requests() > 0);
       List<Future<String>> replies = new ArrayList<>();
       for (Future<RespSocket> half : halves) {
         replies.add(threads.submit(() -> half.get().write(whole.substring(cut)).read()));
@@ -334,8 +336,7 @@ final class RedisConnectionTest {
   }
 
   @Test
-  void aSlowCommandKeepsNoOtherConnectionOutWhateverTheLimitOnOperations() throws Exception {
-    port.maxOperations = 4;
+  void aSlowCommandKeepsNoOtherConnectionOut() throws Exception {
     RespSocket first = port.connect().write("get slow\r\n");
     await(() -> port.gauge("flotilla_balancer_in_flight") == 1);
     RespSocket second = port.connect();
@@ -475,6 +476,7 @@ final class RedisConnectionTest {
 
   @Test
   void aSubscriberHasAModeOfItsOwnUntilItResets() throws IOException {
+    port.level = Levels.MINIMUM;
     RespSocket client = port.connect().write("subscribe a b\r\nping\r\n");
     assertThat(List.of(client.read(), client.read(), client.read()))
         .containsExactly("*3 $9 subscribe $1 a :1", "*3 $9 subscribe $1 b :2", "*2 $4 pong $0 ");

@@ -81,7 +81,6 @@ final class TestRedisPort implements AutoCloseable {
   AccessControl access = new AccessControl(AccessSource.OPEN, null);
   AuditTrail.Options auditing = AuditTrail.Options.DEFAULT;
   int eventLoops;
-  int maxOperations = 64;
   int maxConnections = 400;
   boolean followsValueLimit;
   boolean anonymousSentinel;
@@ -211,7 +210,6 @@ final class TestRedisPort implements AutoCloseable {
               valueBytes,
               followsValueLimit,
               valueBytes,
-              maxOperations,
               MemoryPlan.forHeap(heapBytes),
               Duration.ofSeconds(5));
       Cluster cluster = new Cluster();

@@ -2,8 +2,9 @@ package dev.flotilla.redis.lane;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.common.liveness.GroupLiveness.State;
+import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.batch.LargeJob;
 import dev.flotilla.redis.job.Job;
@@ -31,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * Runs a balancer's {@linkplain LargeJob large jobs} one at a time, because each may use half of
  * the heap. A job reserves its memory as it grows. If the pool refuses, the job is undone, and
- * waits for its {@linkplain MemoryPool#largeTurns turn} to reserve all that it may use.
+ * waits for the {@link Reserve} to take all that it may use.
  *
  * <p>A job joins the queue only once the groups of its keys have answered, so that it waits for a
  * dead group without delaying others. Its lane defers later jobs on its keys and its connection. If
@@ -47,7 +48,7 @@ final class LargeJobQueue {
       LaneBatch batch,
       Job job,
       List<ByteString> sampleKeys,
-      TurnQueue.@Nullable Turn turn,
+      Reserve.@Nullable Claim turn,
       long sinceNanos) {}
 
   private final BatchContext context;
@@ -161,7 +162,7 @@ final class LargeJobQueue {
               && memory.tryCoverAll(next.turn, inputBytes, context.nanoTime() - next.sinceNanos))) {
         queue.remove(next);
         // Nobody polls while a job runs, so no waiting job may keep the turn from large input.
-        queue.stream().map(QueuedJob::turn).filter(Objects::nonNull).forEach(TurnQueue.Turn::close);
+        queue.stream().map(QueuedJob::turn).filter(Objects::nonNull).forEach(Reserve.Claim::leave);
         next.job.largeMemory = memory;
         run(next);
         return;
@@ -232,7 +233,7 @@ final class LargeJobQueue {
                 finished.batch,
                 finished.job,
                 finished.sampleKeys,
-                pool.largeTurns().newTurn(),
+                pool.reserve().newClaim(finished.job.source, pool.open(Account.LARGE)),
                 context.nanoTime()));
         return;
       }

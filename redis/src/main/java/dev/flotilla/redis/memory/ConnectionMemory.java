@@ -3,33 +3,30 @@ package dev.flotilla.redis.memory;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.Holdings;
+import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Evictable;
 import dev.flotilla.memory.MemoryPool.Reservation;
-import dev.flotilla.memory.TurnQueue;
-import dev.flotilla.memory.TurnQueue.Turn;
+import dev.flotilla.memory.Reserve;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Books a Redis connection's commands and replies in the {@link MemoryPool}. They normally count
  * against the caller's share of {@link Account#REQUESTS}. When that is full:
  *
  * <ul>
- *   <li>A partly received command waits for a turn, because commands that waited for each other's
- *       memory would deadlock. A few small ones at a time continue in {@link Account#OVERDRAFT},
- *       and one large one in {@link Account#LARGE}.
- *   <li>A reply exists already, so it takes one of those two accounts. If neither has room, a read
- *       drops its reply and waits for a turn to run again. Other replies overdraw, and the pool
- *       closes the connections that have overdrawn the most.
+ *   <li>A partly received command or MULTI queues for the {@link Reserve}.
+ *   <li>A reply exists already, so it takes {@link Account#OVERDRAFT} or {@link Account#LARGE}. If
+ *       neither has room, a read drops its reply and queues for the reserve to run again. Other
+ *       replies overdraw, and the pool closes the connections that have overdrawn the most.
  * </ul>
  */
 public final class ConnectionMemory {
   private static final int SMALL_BYTES = KvRequest.SMALL_RESPONSE_BYTES;
 
-  /** The largest command or MULTI that counts as small when it waits for a turn. */
+  /** The largest command or MULTI that may use the headroom of its caller's share. */
   private static final int SMALL_INPUT_BYTES = 256 << 10;
-
-  /** The part of a caller's share that large commands leave to its other requests. */
-  private static final int HEADROOM_BYTES = 8 << 20;
 
   /** The unit of reservations, which lets most commands avoid the pool's lock. */
   private static final int STEP_BYTES = 16 << 10;
@@ -44,6 +41,9 @@ public final class ConnectionMemory {
 
     /** Returns the command that is partly received, or not submitted yet. */
     long commandBytes();
+
+    /** Returns what the partly received argument still lacks. */
+    long announcedBytes();
 
     /** Returns the open MULTI and the watched keys. */
     long retainedBytes();
@@ -61,51 +61,38 @@ public final class ConnectionMemory {
     void onReserved(long largeInputBytes, long smallBytes);
   }
 
-  /**
-   * The queues that a balancer's connections share: of small commands that continue although their
-   * caller's share is full, and of reads that run again, for lack of memory for their reply.
-   */
-  public record Queues(MemoryPool pool, TurnQueue smallInputs, TurnQueue readRetries) {
-    public Queues(MemoryPool pool) {
-      this(
-          pool,
-          new TurnQueue((int) (pool.plan().limit(Account.OVERDRAFT) / 4 / SMALL_INPUT_BYTES)),
-          new TurnQueue(1));
-    }
-  }
-
   /** The memory of the commands that have been received but not yet answered. */
   public long queuedBytes;
 
   private final Connection connection;
-  private final Queues queues;
   private final MemoryPool pool;
   private final Reservation overdraft;
-  private final Reservation largeInput;
   private final Reservation largeReplies;
-  private final Turn smallTurn;
-  private final Turn largeTurn;
-  private final Turn retryTurn;
+  private final Reserve.Claim input;
+  private final Reserve.Claim retry;
   private long droppedReplyBytes;
+  private long seenRequestBytes;
+
+  /** The wait of the reserve's holder for room for its dropped reply, or null. */
+  private @Nullable CompletableFuture<Boolean> replyRoom;
 
   /** Whether all reservations are empty, so that small commands need not visit them. */
   private boolean holdsNothing;
 
+  /** {@code owner} identifies the connection and its jobs in the {@link Reserve}. */
   public ConnectionMemory(
-      Queues queues,
+      MemoryPool pool,
+      Object owner,
       Holdings holdings,
       String address,
       Connection connection,
       Evictable evictable) {
     this.connection = connection;
-    this.queues = queues;
-    this.pool = queues.pool;
+    this.pool = pool;
     this.overdraft = holdings.add(pool.open(Account.OVERDRAFT, address).evictWith(evictable));
-    this.largeInput = holdings.add(pool.open(Account.LARGE, address));
     this.largeReplies = holdings.add(pool.open(Account.LARGE, address));
-    this.smallTurn = holdings.add(queues.smallInputs.newTurn());
-    this.largeTurn = holdings.add(pool.largeTurns().newTurn());
-    this.retryTurn = holdings.add(queues.readRetries.newTurn());
+    this.input = holdings.add(pool.reserve().newClaim(owner, pool.open(Account.LARGE, address)));
+    this.retry = holdings.add(pool.reserve().newClaim(owner, pool.open(Account.LARGE, address)));
   }
 
   /** Returns the memory of undecoded input, unanswered commands, and replies of its own. */
@@ -122,12 +109,8 @@ public final class ConnectionMemory {
     return connection.commandBytes() + connection.retainedBytes();
   }
 
-  private boolean hasLargeInput() {
-    return unfinishedBytes() > SMALL_INPUT_BYTES;
-  }
-
   private long bytesOutsideLarge() {
-    return usedBytes() - largeInput.bytes() - largeReplies.bytes();
+    return usedBytes() - input.memory.bytes() - largeReplies.bytes();
   }
 
   private long unreservedBytes() {
@@ -141,14 +124,22 @@ public final class ConnectionMemory {
 
   /**
    * Tries to reserve the memory in use in the caller's share. Commands count twice, because a
-   * partly received command still grows, and a running one is copied when it is forwarded.
+   * partly received command still grows, and a running one is copied when it is forwarded. A small
+   * command reserves its announced rest at once, so that it need not wait while it holds memory.
    */
   public boolean tryReserve() {
     long bytes = usedBytes() + connection.commandBytes() + queuedBytes;
     holdsNothing &= bytes <= SMALL_BYTES;
+    if (holdsNothing) {
+      return true;
+    }
+    long rest = bytes > SMALL_BYTES ? connection.announcedBytes() : 0;
+    if (unfinishedBytes() + rest <= SMALL_INPUT_BYTES) {
+      return tryResizeShare(bytes + 2 * rest, 0);
+    }
     // A value of about a megabyte may use half of the headroom, so as not to wait for larger ones.
-    int headroom = bytes <= HEADROOM_BYTES / 2 ? HEADROOM_BYTES / 2 : HEADROOM_BYTES;
-    return holdsNothing || tryResizeShare(bytes, hasLargeInput() ? headroom : 0);
+    long headroom = MemoryPlan.HEADROOM_BYTES;
+    return tryResizeShare(bytes, bytes <= headroom / 2 ? headroom / 2 : headroom);
   }
 
   /**
@@ -162,72 +153,88 @@ public final class ConnectionMemory {
 
   /** Returns whether more of a command or MULTI may be received. If not, joins a queue. */
   public boolean mayReceive() {
-    if (tryReserve()) {
-      return true;
+    return tryReserve()
+        || (needsTurn()
+            && input.tryAcquire()
+            && input.memory.tryResize(inputBytes() + STEP_BYTES, 0));
+  }
+
+  /** Releases an answered command. A pipeline gives up the reserve between its commands. */
+  public void onAnswered(long commandBytes) {
+    queuedBytes -= commandBytes;
+    if (input.isHeld()
+        && queuedBytes == 0
+        && connection.retainedBytes() <= SMALL_BYTES
+        && unfinishedBytes() <= SMALL_INPUT_BYTES) {
+      leaveReserve();
     }
-    if (!needsTurn()) {
-      return false;
-    }
-    if (!hasLargeInput() && !largeTurn.isHeld()) {
-      return smallTurn.request();
-    }
-    return largeTurn.request() && largeInput.tryResize(inputBytes() + STEP_BYTES, 0);
+  }
+
+  private void leaveReserve() {
+    input.memory.resize(0);
+    input.leave();
   }
 
   /** Returns whether a read whose reply was dropped may run again. If not, joins a queue. */
   public boolean mayRetryRead() {
-    return retryTurn.request() && largeReplies.available() >= droppedReplyBytes;
+    if (replyRoom == null && retry.tryAcquire()) {
+      replyRoom = retry.memory.add(droppedReplyBytes);
+    }
+    if (replyRoom == null || !replyRoom.getNow(false)) {
+      return false;
+    }
+    retry.memory.resize(0); // the read needs that room to build its reply
+    return true;
   }
 
   public void endReadRetry() {
-    retryTurn.close();
+    if (replyRoom != null) {
+      replyRoom.complete(false);
+      replyRoom = null;
+      retry.memory.resize(0);
+    }
+    retry.leave();
   }
 
   /** Tries to reserve the reply that was just added. If it is kept anyway, it overdraws. */
   public boolean tryKeepReply(long bytes, boolean isRetryable) {
     resizeLarge();
-    // The headroom is for smaller replies, and for the commands that have a turn.
+    // The headroom is for smaller replies.
     long headroom = pool.plan().limit(Account.OVERDRAFT) / (bytes > SMALL_INPUT_BYTES ? 4 : 8);
     if (tryReserve()
         || overdraft.tryResize(Math.max(0, unreservedBytes() - BUFFER_BYTES), headroom)) {
       return true;
     }
+    if (retry.isHeld()) {
+      largeReplies.adjust(bytes); // it takes the place of the memory in which it was built
+      return true;
+    }
     droppedReplyBytes = bytes;
-    return (!isRetryable || retryTurn.isHeld() || queues.readRetries.isUnused())
-        && largeReplies.tryAdd(bytes);
+    return largeReplies.overtaking(!isRetryable).tryAdd(bytes);
   }
 
-  /** Returns a counter that rises while those ahead of this connection make progress. */
-  public long progressAhead(boolean retriesRead) {
-    return retriesRead
-        ? queues.readRetries.progress()
-        : pool.largeTurns().progress() + (hasLargeInput() ? 0 : queues.smallInputs.progress());
+  /** Returns whether the reserve's holder or other requests have progressed since the last call. */
+  public boolean isAdvancing() {
+    long before = seenRequestBytes;
+    seenRequestBytes = pool.usedBytes(Account.REQUESTS);
+    return input.isAdvancing() || retry.isAdvancing() || seenRequestBytes != before;
   }
 
   /**
-   * Signals progress to those who wait for this connection's turn, and returns whether there was
-   * any. Waiting for memory that others will release counts too. Call it once per second.
+   * Tells those who wait for the reserve whether this connection makes progress, and returns that.
+   * Waiting for memory that others will release counts too. Call it once per second.
    */
   public boolean reportProgress(boolean isActive, boolean awaitsMemory) {
-    long heldByOthers =
-        pool.usedBytes(Account.COMMANDS)
-            + pool.usedBytes(Account.RANGES)
-            + pool.usedBytes(Account.LARGE)
-            - largeInput.bytes();
-    boolean progresses = isActive || (awaitsMemory && heldByOthers > 0);
-    if (progresses) {
-      largeTurn.recordProgress();
-      retryTurn.recordProgress();
-    }
-
-    if (smallTurn.isHeld() || largeTurn.isHeld()) {
-      updateReservation(); // an idle connection gives up its turn once its share has room
+    boolean progresses = isActive || (awaitsMemory && pool.runningBytes() > input.memory.bytes());
+    if (input.isHeld() || retry.isHeld()) {
+      (input.isHeld() ? input : retry).setIdle(!progresses);
+      updateReservation(); // an idle connection gives up the reserve once its share has room
     }
     return progresses;
   }
 
   public boolean blocksLargeRequests() {
-    return largeTurn.isHeld() && pool.largeTurns().hasWaiters();
+    return input.isHeld() && pool.reserve().requests() > 1;
   }
 
   public boolean isOverdrawn() {
@@ -235,15 +242,11 @@ public final class ConnectionMemory {
   }
 
   private void resizeLarge() {
-    long input = inputBytes();
-    if (input <= SMALL_INPUT_BYTES) {
-      largeTurn.close();
+    if (inputBytes() == 0) {
+      leaveReserve();
+    } else if (input.memory.bytes() > 0) {
+      input.memory.resize(inputBytes());
     }
-    if (input == 0 || largeTurn.isHeld()) {
-      smallTurn.close();
-    }
-    // The holder of a new turn reserves its input in mayReceive, once there is room.
-    largeInput.resize(largeTurn.isHeld() && largeInput.bytes() > 0 ? input : 0);
     long replies = Math.min(largeReplies.bytes(), connection.replyBytes());
     largeReplies.resize(replies > SMALL_BYTES ? replies : 0);
   }
@@ -257,10 +260,8 @@ public final class ConnectionMemory {
     }
     if (fits) {
       holdsNothing = connection.share().bytes() == 0;
-      largeInput.resize(0);
       largeReplies.resize(0);
-      smallTurn.close();
-      largeTurn.close();
+      leaveReserve();
     } else {
       resizeLarge();
       if (bytesOutsideLarge() < usedBytes()) {
@@ -270,6 +271,6 @@ public final class ConnectionMemory {
 
     long unreserved = unreservedBytes();
     overdraft.resize(Math.max(0, unreserved - BUFFER_BYTES));
-    connection.onReserved(largeInput.bytes(), Math.min(unreserved, BUFFER_BYTES));
+    connection.onReserved(input.memory.bytes(), Math.min(unreserved, BUFFER_BYTES));
   }
 }

@@ -2,7 +2,7 @@ package dev.flotilla.redis.memory;
 
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool;
-import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.redis.view.JobLimits;
 import dev.flotilla.redis.view.LimitExceeded;
 import dev.flotilla.redis.view.RedisLimit;
@@ -77,25 +77,21 @@ public final class JobMemory implements JobLimits {
   }
 
   /**
-   * Reserves all that a large job may use, once it has the turn. Requests that wait for the same
-   * turn may hold some of that, so the job takes what there is when nobody else will release any.
+   * Reserves all that a large job may use, once it has the {@link Reserve}. Requests that wait for
+   * that may hold a part, so the job takes what there is when nobody else will release any.
    *
-   * @param inputBytes the large input of the job's connection, which then has the turn already
+   * @param inputBytes what the job's connection holds in the reserve
    * @return false if the job must wait and try again
    */
-  public boolean tryCoverAll(TurnQueue.Turn turn, long inputBytes, long waitedNanos) {
-    boolean hasTurn = inputBytes > 0 || turn.request();
-    turn.recordProgress();
+  public boolean tryCoverAll(Reserve.Claim claim, long inputBytes, long waitedNanos) {
+    boolean hasTurn = claim.tryAcquire();
     long bytes = Math.min(maxBytes, coveredBytes + (reserved.available() & -STEP_BYTES));
-    boolean isAllThereIs =
-        waitedNanos >= REQUESTS_WAIT_NANOS
-            && pool.usedBytes(Account.LARGE) <= inputBytes
-            && pool.usedBytes(Account.COMMANDS) + pool.usedBytes(Account.RANGES) == 0;
+    boolean isAllThereIs = waitedNanos >= REQUESTS_WAIT_NANOS && pool.runningBytes() <= inputBytes;
     if (!(hasTurn && (bytes == maxBytes || isAllThereIs)) && waitedNanos < MAX_WAIT_NANOS) {
       return false;
     }
     var _ = tryCover(bytes);
-    turn.close();
+    claim.leave();
     return true;
   }
 

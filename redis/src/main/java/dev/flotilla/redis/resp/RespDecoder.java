@@ -130,6 +130,13 @@ public final class RespDecoder {
     return arguments == null ? List.of() : Collections.unmodifiableList(arguments);
   }
 
+  /** Returns how much {@link #heapBytes} grows until the current argument is complete. */
+  public int announcedBytes() {
+    return state == State.BULK && arguments != null
+        ? bulkLength - pieces.size() - partial.length
+        : 0;
+  }
+
   /** Returns the memory used by the partially received command. */
   public int heapBytes() {
     return argumentsHeapBytes + pieces.size() + partial.length;

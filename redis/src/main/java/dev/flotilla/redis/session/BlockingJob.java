@@ -28,7 +28,6 @@ import org.jspecify.annotations.Nullable;
  */
 final class BlockingJob implements Waiter.Command {
   static final Reply UNBLOCKED = Reply.error("UNBLOCKED client unblocked via CLIENT UNBLOCK");
-  static final Reply TOO_MANY_BLOCKED = Reply.error("TRYAGAIN too many clients are waiting");
 
   /** How long failures are retried before TRYAGAIN, which makes Celery and RQ workers exit. */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(1);

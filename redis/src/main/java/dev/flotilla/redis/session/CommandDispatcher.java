@@ -270,12 +270,6 @@ final class CommandDispatcher {
   // ---- blocking commands ----
 
   private void block(PendingCommand command, Invocation call) {
-    Runnable onBlocked =
-        () -> {
-          if (!queue.block()) {
-            unblock(BlockingJob.TOO_MANY_BLOCKED);
-          }
-        };
     BiConsumer<JobResult, Reply> onReply =
         (result, reply) -> {
           blocking = null;
@@ -283,7 +277,7 @@ final class CommandDispatcher {
           complete(command, result, reply, /* sentAlone= */ true);
         };
     BlockingJob job =
-        new BlockingJob(context, source, permissions, call, database, onBlocked, onReply);
+        new BlockingJob(context, source, permissions, call, database, queue::block, onReply);
     boolean likelyToBlock = expectsToBlock;
     IdlePops.Signature signature = IdlePops.Signature.of(call);
     blocking = job;

@@ -97,10 +97,12 @@ final class CommandQueue {
     barriers++;
   }
 
-  /** Counts the connection as blocked until its next reply, or returns false if too many are. */
-  boolean block() {
-    headIsBlocked = headIsBlocked || (head != null && connection.beginWaiting());
-    return headIsBlocked;
+  /** Counts the connection as blocked until its next reply. */
+  void block() {
+    if (!headIsBlocked && head != null) {
+      headIsBlocked = true;
+      connection.beginWaiting();
+    }
   }
 
   boolean isBlocked() {

@@ -95,14 +95,9 @@ final class PushChannel implements Subscriber.Connection {
     send(() -> connection.onDenied(key, /* write= */ false));
   }
 
-  /** Counts the connection as blocked, or disconnects it if too many connections are blocked. */
   @Override
   public void onWaiting() {
-    send(() -> {
-      if (!queue.block()) {
-        connection.disconnect(Subscriber.DisconnectReason.SUBSCRIBE_TIMEOUT);
-      }
-    });
+    send(queue::block);
   }
 
   @Override

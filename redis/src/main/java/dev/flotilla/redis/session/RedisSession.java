@@ -27,7 +27,7 @@ public final class RedisSession {
   private final SessionContext context;
   private final SessionConnection connection;
 
-  private final JobSource source = new JobSource();
+  public final JobSource source = new JobSource();
 
   private final MultiState multi;
   private final CommandQueue queue;

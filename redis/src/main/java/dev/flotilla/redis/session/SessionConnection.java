@@ -55,8 +55,8 @@ public interface SessionConnection {
   /** Reports that a command was denied for lack of permission on this key or key prefix. */
   void onDenied(ByteString key, boolean write);
 
-  /** Reports that the oldest command is blocked. Returns false if too many clients are blocked. */
-  boolean beginWaiting();
+  /** Reports that the oldest command is blocked. */
+  void beginWaiting();
 
   void endWaiting();
 

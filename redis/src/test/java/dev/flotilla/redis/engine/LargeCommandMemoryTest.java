@@ -28,7 +28,7 @@ final class LargeCommandMemoryTest {
   void jobsHaveReleasedTheirMemory() {
     assertThat(pool.usedBytes(Account.LARGE)).isEqualTo(input.bytes() + replies.bytes());
     assertThat(pool.usedBytes(Account.COMMANDS)).isZero();
-    assertThat(pool.largeTurns().isUnused()).isTrue();
+    assertThat(pool.reserve().requests()).isZero();
   }
 
   @Test

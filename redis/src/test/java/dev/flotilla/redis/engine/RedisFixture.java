@@ -345,7 +345,6 @@ public final class RedisFixture {
     public KeyPermissions rights = KeyPermissions.ALL;
 
     public RespVersion version = RespVersion.RESP2;
-    public boolean hasRoomToWait = true;
     public boolean blocked;
     public long unreadBytes;
 
@@ -456,9 +455,8 @@ public final class RedisFixture {
       }
 
       @Override
-      public boolean beginWaiting() {
-        blocked = hasRoomToWait;
-        return blocked;
+      public void beginWaiting() {
+        blocked = true;
       }
 
       @Override

@@ -108,13 +108,6 @@ class RefusedPipelineTest {
     assertThat(client.run("INCR " + a)).isEqualTo(integer(1));
   }
 
-  @Test
-  void aBlockingPopWithoutRoomToWaitRefusesTheRestOfThePipeline() {
-    client.hasRoomToWait = false;
-    assertThat(textOf(client.pipeline("BLPOP q 0", "INCR " + a).getLast())).startsWith("TRYAGAIN");
-    assertThat(client.run("GET " + a)).isEqualTo(NULL);
-  }
-
   /** Client libraries treat an error reply to PING as a broken connection. */
   @Test
   void aCommandThatNeedsNoClusterIsStillAnswered() {

@@ -255,14 +255,6 @@ class BlockingTest {
     assertThat(redis.groups.queries).isEmpty();
   }
 
-  @Test
-  void aConnectionThatMayNotWaitIsRefused() {
-    Client client = workers.connect();
-    client.hasRoomToWait = false;
-
-    assertThat(ReplyText.of(client.run("BLPOP q 0"))).startsWith("-TRYAGAIN");
-  }
-
   /** Celery's and RQ's workers exit when their pop gets an error. */
   @Test
   void aPopWaitsForAGroupThatHasNoLeader() {

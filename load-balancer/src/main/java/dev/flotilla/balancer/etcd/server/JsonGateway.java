@@ -1,7 +1,6 @@
 package dev.flotilla.balancer.etcd.server;
 
 import com.google.protobuf.Message;
-import dev.flotilla.balancer.admission.RequestKind;
 import dev.flotilla.balancer.etcd.AdmissionInterceptor;
 import dev.flotilla.balancer.etcd.FastPathCall;
 import dev.flotilla.balancer.etcd.MethodPrivileges;
@@ -95,8 +94,7 @@ final class JsonGateway {
     boolean longLived =
         AdmissionInterceptor.isLongLived(method)
             && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    // Admission control has a separate limit for long-lived calls, such as watches.
-    if (longLived && !request.permit().countAs(RequestKind.WAITING)) {
+    if (longLived && !request.permit().tryStartWaiting()) {
       return CompletableFuture.completedFuture(
           JsonErrors.response(AdmissionInterceptor.TOO_MANY_REQUESTS));
     }

@@ -4,8 +4,6 @@ import dev.flotilla.balancer.admission.AdmissionControl;
 import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.balancer.etcd.AdmissionInterceptor;
-import dev.flotilla.memory.Account;
-import dev.flotilla.memory.MemoryPool.Reservation;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
@@ -18,12 +16,10 @@ import io.netty.handler.codec.http2.Http2Headers;
 import io.netty.handler.codec.http2.Http2LocalFlowController;
 import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.handler.codec.http2.Http2Stream;
-import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Makes the large requests of one gRPC connection wait for memory, by HTTP/2 flow control. A stream
@@ -122,8 +118,10 @@ final class LargeRequests extends Http2FrameListenerDecorator {
     /** The size of a large message with its prefix, or 0 while it is unknown. */
     private int totalBytes;
 
-    /** The memory of what has been received, or null unless the request waits. */
-    private @Nullable Reservation waiting;
+    private boolean isWaiting;
+
+    /** What the permit holds for the start of a request that has had to wait. */
+    private int heldBytes;
 
     Request(ChannelHandlerContext context, Http2Stream stream, Permit permit, long timeoutNanos) {
       this.context = context;
@@ -141,11 +139,17 @@ final class LargeRequests extends Http2FrameListenerDecorator {
           reserve(length);
         }
       }
-      if (waiting == null) {
+      if (!isWaiting) {
         forwardIfComplete();
-      } else if (!permit.admission().tryHoldWaiting(waiting, received.capacity())) {
+      } else if (!tryHoldReceived()) {
         fail(AdmissionInterceptor.TOO_MANY_REQUESTS);
       }
+    }
+
+    private boolean tryHoldReceived() {
+      int more = received.capacity() - heldBytes;
+      heldBytes += more;
+      return more == 0 || permit.tryHoldWaiting(more);
     }
 
     private void reserve(int length) throws Http2Exception {
@@ -157,14 +161,13 @@ final class LargeRequests extends Http2FrameListenerDecorator {
         openWindow();
       } else {
         growTo(Math.min(totalBytes, STREAM_WINDOW_BYTES));
-        waiting = permit.open(Account.CONNECTIONS);
+        isWaiting = true;
         var _ = granted.thenAcceptAsync(this::resume, context.executor());
       }
     }
 
     private void resume(boolean isGranted) {
-      Objects.requireNonNull(waiting).resize(0);
-      waiting = null;
+      isWaiting = false;
       if (!isGranted || !isPending()) {
         fail(AdmissionInterceptor.TOO_MANY_REQUESTS);
         return;

@@ -33,7 +33,7 @@ import org.junit.jupiter.params.provider.CsvSource;
 /** Calls of gRPC wait while the memory for requests is in use, or their group is busy. */
 final class PatientCallsTest {
   private static final AdmissionLimits LIMITS =
-      new AdmissionLimits(64, 1 << 20, 8_192, MemoryPlan.forHeap(384 << 20), Duration.ofMinutes(1));
+      new AdmissionLimits(64, 1 << 20, MemoryPlan.forHeap(384 << 20), Duration.ofMinutes(1));
 
   private final EtcdPort port = new EtcdPort(new AccessControl(AccessSource.OPEN, null), LIMITS);
   private final MemoryPool pool = port.gate.memory();
@@ -58,7 +58,7 @@ final class PatientCallsTest {
     await()
         .atMost(Duration.ofMinutes(1))
         .until(() -> inFlight() == count || puts.stream().anyMatch(Future::isDone));
-    assertThat(pool.usedBytes(Account.CONNECTIONS)).isLessThan(count * (64L << 10));
+    assertThat(pool.usedBytes(Account.OPERATIONS)).isLessThan(count * (64L << 10));
 
     others.close();
     port.keyspace.trouble(Trouble.NONE);
@@ -66,7 +66,7 @@ final class PatientCallsTest {
     for (Future<PutResponse> put : puts) {
       put.get();
     }
-    await().until(() -> port.gate.memoryBytes() + pool.usedBytes(Account.CONNECTIONS) == 0);
+    await().until(() -> port.gate.memoryBytes() + pool.usedBytes(Account.OPERATIONS) == 0);
   }
 
   @Test
@@ -76,12 +76,12 @@ final class PatientCallsTest {
     put(100).get();
 
     assertThat(large).allMatch(put -> put.cancel(true));
-    await().until(() -> inFlight() == 0 && pool.usedBytes(Account.CONNECTIONS) == 0);
+    await().until(() -> inFlight() == 0 && pool.usedBytes(Account.OPERATIONS) == 0);
   }
 
   @Test
   void aCallIsRefusedIfThereIsNoMemoryEvenToWait() {
-    fill(Account.CONNECTIONS);
+    fill(Account.OPERATIONS);
 
     assertThatThrownBy(put(100_000)::get).hasMessageContaining("too many requests");
   }

@@ -462,11 +462,10 @@ final class SimulatedRedisPort {
     }
 
     @Override
-    public boolean beginWaiting() {
+    public void beginWaiting() {
       loop.requireCurrent();
       world.coverage().hit(CoverageMark.REDIS_POP_WAITED);
       blockedNanos.put(replies.size(), world.timeline().nowNanos());
-      return true;
     }
 
     @Override

@@ -5,7 +5,7 @@ import dev.flotilla.memory.Holdings;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.memory.MemoryPool.Reservation;
-import dev.flotilla.memory.TurnQueue;
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.redis.memory.ConnectionMemory;
 import dev.flotilla.redis.memory.JobMemory;
 import dev.flotilla.redis.resp.InputLimits;
@@ -44,7 +44,6 @@ final class CrowdedPool {
 
   private final Timeline timeline = new Timeline();
   private final SplittableRandom random;
-  private final ConnectionMemory.Queues queues;
   private final boolean takesTurns;
   private final Deque<Client> jobs = new ArrayDeque<>();
   private boolean isJobRunning;
@@ -56,7 +55,6 @@ final class CrowdedPool {
    */
   CrowdedPool(MemoryPlan plan, long seed, boolean takesTurns) {
     this.pool = new MemoryPool(plan);
-    this.queues = new ConnectionMemory.Queues(pool);
     this.random = new SplittableRandom(seed);
     this.takesTurns = takesTurns;
   }
@@ -97,9 +95,10 @@ final class CrowdedPool {
 
   private final class Client implements ConnectionMemory.Connection, MemoryPool.Evictable {
     private final Holdings holdings = new Holdings();
+    private final String caller;
     private final Reservation share;
     private final ConnectionMemory memory;
-    private final TurnQueue.Turn jobTurn = pool.largeTurns().newTurn();
+    private final Reserve.Claim jobTurn = pool.reserve().newClaim(this, pool.open(Account.LARGE));
     private int commandsLeft = COMMANDS;
     private long inputSize;
     private long jobSize;
@@ -113,8 +112,9 @@ final class CrowdedPool {
     private boolean isGone;
 
     Client(String caller) {
+      this.caller = caller;
       share = holdings.add(pool.open(Account.REQUESTS, caller));
-      memory = new ConnectionMemory(queues, holdings, caller, this, this);
+      memory = new ConnectionMemory(pool, this, holdings, caller, this, this);
     }
 
     private void later(Runnable step) {
@@ -223,7 +223,7 @@ final class CrowdedPool {
     }
 
     private void reply(long bytes) {
-      memory.queuedBytes = 0;
+      memory.onAnswered(inputSize);
       unread = bytes;
       boolean isKept = bytes <= 16 << 10 || memory.tryKeepReply(bytes, /* isRetryable= */ true);
       memory.endReadRetry();
@@ -251,30 +251,32 @@ final class CrowdedPool {
       nextCommand();
     }
 
-    /** Reads an etcd range, which starts again with twice the memory if it cannot grow. */
+    /** Reads an etcd range, which waits for the memory of each page. */
     private void readRange(long bytes) {
-      Reservation range = pool.open(Account.RANGES);
-      TurnQueue.Turn turn = pool.rangeTurns().newTurn();
-      var _ = turn.await().thenRun(() -> later(() -> growRange(range, turn, bytes, 1)));
+      Reserve.Claim claim = pool.reserve().newClaim(this, pool.open(Account.RANGES));
+      growRange(pool.open(Account.REQUESTS, caller), claim, bytes, 1);
     }
 
-    private void growRange(Reservation range, TurnQueue.Turn turn, long bytes, int page) {
+    private void growRange(Reservation range, Reserve.Claim claim, long bytes, int page) {
       long needed = bytes * page / STEPS;
       if (page > STEPS) {
-        turn.close();
+        claim.leave();
         later(() -> {
           range.close();
+          claim.close();
           nextCommand();
         });
-      } else if (needed <= range.bytes() || range.tryResize(needed, 0)) {
-        later(() -> growRange(range, turn, bytes, page + 1));
       } else {
-        range.resize(0);
         var _ =
-            range
-                .add(Math.min(2 * needed, pool.plan().limit(Account.RANGES)))
-                .thenRun(() -> later(() -> growRange(range, turn, bytes, 1)));
+            claim
+                .grow(range, 2 * needed, MemoryPlan.HEADROOM_BYTES, needed)
+                .thenRun(() -> later(() -> growRange(range, claim, bytes, page + 1)));
       }
+    }
+
+    @Override
+    public long announcedBytes() {
+      return received > 0 ? inputSize - received : 0;
     }
 
     @Override

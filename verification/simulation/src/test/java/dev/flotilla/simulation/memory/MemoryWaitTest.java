@@ -32,7 +32,7 @@ final class MemoryWaitTest {
       assertThat(run.unfinishedClients).as(seed).isZero();
       assertThat(run.peakBytes).as(seed).isLessThanOrEqualTo(plan.poolBytes() + READ_BYTES);
       assertThat(run.usedBytes()).as(seed).isZero();
-      assertThat(run.pool.largeTurns().isUnused()).as(seed).isTrue();
+      assertThat(run.pool.reserve().requests()).as(seed).isZero();
     }
     assertThat(runs).as("input waits").anyMatch(run -> run.waitsForInput > 0);
     assertThat(runs).as("a job runs again").anyMatch(run -> run.repeatedJobs > 0);

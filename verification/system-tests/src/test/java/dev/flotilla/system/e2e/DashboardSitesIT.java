@@ -48,7 +48,7 @@ final class DashboardSitesIT {
           assertThat(window.rows("#limits-memory li, #limits-caches li"))
               .hasSize(Account.values().length)
               .allSatisfy(account -> assertThat(account).containsPattern(" of [\\d.]+ [MG]iB")));
-      assertThat(window.rows("#limits-counts li")).anyMatch(row -> row.contains("0 of 40,000"));
+      assertThat(window.rows("#limits-counts li")).anyMatch(row -> row.contains(" of 10,000"));
       soon(() ->
           assertThat(window.rows("#node-accounts li"))
               .anyMatch(account -> account.startsWith("log_cache"))

@@ -3,6 +3,7 @@ package dev.flotilla.system.memory;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.FlotillaClient;
 import dev.flotilla.system.memory.SizedCluster.Port;
 import dev.flotilla.testing.RespSocket;
@@ -119,7 +120,11 @@ final class MixedLoadIT {
   }
 
   private static void assertOnlyCachesHoldMemory(SizedCluster cluster) {
-    assertThat(cluster.metrics(ACCOUNT).entrySet())
+    Map<String, Long> accounts = new TreeMap<>(cluster.metrics(ACCOUNT));
+    // The request for the metrics is itself in flight.
+    accounts.replaceAll(
+        (name, bytes) -> name.contains("\"operations\"") ? bytes - Permit.QUERY_BYTES : bytes);
+    assertThat(accounts.entrySet())
         .filteredOn(account -> !account.getKey().contains("_cache\"") && account.getValue() != 0)
         .as("accounts that are not empty")
         .isEmpty();
