@@ -80,8 +80,9 @@ public final class Job implements Waiter.Run {
   public JobResult result;
 
   /**
-   * Whether the job is a Pub/Sub command that must stay queued. PUBLISH waits for unfinished
-   * subscription changes on its channel, and PUBSUB NUMSUB for the other balancers' counts.
+   * Whether the job must stay queued. PUBLISH waits for unfinished subscription changes on its
+   * channel, PUBSUB NUMSUB for the other balancers' counts, and a write for blocking commands that
+   * are about to wait for its keys.
    */
   public boolean awaitsPrerequisite;
 

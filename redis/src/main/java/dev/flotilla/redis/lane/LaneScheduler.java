@@ -29,8 +29,10 @@ import org.jspecify.annotations.Nullable;
  * detects stalled batches.
  */
 public final class LaneScheduler {
-  private static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  static final long STALL_CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
   private static final int REFUSALS_PER_STEP = 16;
+
+  public final ArrivingWaiters arrivingWaiters;
 
   final KeysInUse keysInUse = new KeysInUse();
 
@@ -52,6 +54,7 @@ public final class LaneScheduler {
 
   public LaneScheduler(BatchContext context) {
     this.context = context;
+    this.arrivingWaiters = new ArrivingWaiters(context);
     this.lanes = new Lanes(context, keysInUse, this::startSoon);
     this.committer = new Committer(context);
     this.largeJobs = new LargeJobQueue(context);
@@ -67,10 +70,11 @@ public final class LaneScheduler {
     Lane lane = lanes.assign(job);
     lane.add(job);
     lanes.scheduleIfReady(lane);
-    if (prerequisite != null) {
+    CompletableFuture<?> awaited = arrivingWaiters.addTo(prerequisite, job);
+    if (awaited != null) {
       job.awaitsPrerequisite = true;
       LoopFutures.thenAccept(
-          prerequisite,
+          awaited,
           context.environment.loop(),
           _ -> {
             job.awaitsPrerequisite = false;

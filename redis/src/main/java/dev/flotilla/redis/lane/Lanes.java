@@ -29,7 +29,7 @@ final class Lanes {
   private final Consumer<Lane> onReady;
   private final Map<ByteString, Assignment> keys = new HashMap<>();
 
-  /** Probes use separate lanes, so that they do not delay pushes to their keys. */
+  /** Probes use separate lanes, so that they do not wait for the commits of their keys. */
   private final Map<ByteString, Assignment> probedKeys = new HashMap<>();
 
   Lanes(BatchContext context, KeysInUse keysInUse, Consumer<Lane> onReady) {

@@ -5,6 +5,7 @@ import dev.flotilla.redis.job.Invocation;
 import dev.flotilla.redis.job.Job;
 import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.job.JobSource;
+import dev.flotilla.redis.lane.ArrivingWaiters;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.waiting.Wait;
@@ -57,6 +58,7 @@ final class BlockingJob implements Waiter.Command {
   private Reply timeoutReply = Reply.NULL_ARRAY;
   private @Nullable JobResult lastResult;
   private @Nullable Waiter waiter;
+  private ArrivingWaiters.@Nullable Arrival arrival;
   private boolean isProbe;
 
   /** Whether the command had found its keys empty before it was last woken. */
@@ -105,6 +107,16 @@ final class BlockingJob implements Waiter.Command {
     } else {
       joinOrRun(signature, isProbe);
     }
+    if (isProbe && waiter == null) {
+      arrival = context.lanes().arrivingWaiters.add(command.keys());
+    }
+  }
+
+  private void endArrival() {
+    if (arrival != null) {
+      arrival.end();
+      arrival = null;
+    }
   }
 
   /** Joins equivalent blocked pops, waits for the probe of one, or else runs the command. */
@@ -149,6 +161,7 @@ final class BlockingJob implements Waiter.Command {
 
   /** Leaves the wait queues, so that those who wait for this command's other keys can go on. */
   private void stepAside() {
+    endArrival();
     if (waiter != null && command.keys().size() > 1) {
       leaveWaitQueues();
       hasRetried = true;
@@ -199,6 +212,7 @@ final class BlockingJob implements Waiter.Command {
       wait = wait.withTimeout(Math.max(1, wait.timeoutMillis() - spent));
     }
     context.link().fromEngine().execute(onBlocked);
+    endArrival();
     signature = null;
     lastResult = empty;
     timeoutReply = empty.reply();
@@ -264,6 +278,7 @@ final class BlockingJob implements Waiter.Command {
   }
 
   private void leaveWaitQueues() {
+    endArrival();
     Waiter parked = waiter;
     waiter = null;
     if (parked != null) {

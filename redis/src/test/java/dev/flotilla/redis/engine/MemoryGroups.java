@@ -113,6 +113,9 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
    */
   public Duration roundTrip = Duration.ZERO;
 
+  /** The time that a roll call takes beyond that, as in a balancer that has just started. */
+  public Duration rollCallDelay = Duration.ZERO;
+
   /** How far each group's clock is ahead, by the group's id. */
   public final long[] aheadMillis = new long[COUNT + 1];
 
@@ -409,6 +412,10 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
                   : answer(group, query.toByteArray());
           travel(() -> onReply.accept(reply));
         };
+    if (consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && !rollCallDelay.isZero()) {
+      loop.after(rollCallDelay.toNanos(), answer);
+      return;
+    }
     if (minIndex == 0) {
       travel(answer);
       return;

@@ -85,6 +85,32 @@ class ServedInBatchTest {
     assertThat(balancer.engine.isIdle()).isTrue();
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {5, 400, 2_000})
+  void aPipelineDoesNotOvertakeAPopThatIsNotBlockedYet(int delayMillis) {
+    redis.groups.rollCallDelay = Duration.ofMillis(delayMillis);
+    Client waiter = balancer.connect();
+    waiter.send("BLPOP q 0");
+    redis.advance(Duration.ofMillis(1));
+    redis.groups.rollCallDelay = Duration.ZERO;
+    assertThat(waiter.blocked).isFalse();
+
+    assertThat(pipeline("LPUSH q a;DEL q")).isEqualTo(":1;:0");
+    assertThat(replies(List.of(waiter))).isEqualTo("[q, a]");
+  }
+
+  @Test
+  void aPushDoesNotWaitForTheDeadGroupOfAPopThatIsNotBlockedYet() {
+    String healthy = redis.groups.keyIn(1, "q");
+    redis.groups.set(2, Trouble.DOWN);
+    balancer.connect().send("BLPOP %s %s 0".formatted(healthy, redis.groups.keyIn(2, "q")));
+    redis.advance(Duration.ZERO);
+    long start = redis.now();
+
+    assertThat(pipeline("LPUSH " + healthy + " a")).isEqualTo(":1");
+    assertThat(redis.now() - start).isLessThan(1_000);
+  }
+
   @Test
   void eachConsumerGroupGetsAnEntryThatIsDeletedAtOnce() {
     pipeline("XGROUP CREATE s g $ MKSTREAM;XGROUP CREATE s h $");
