@@ -5,15 +5,16 @@ import dev.flotilla.common.admission.QueuedTicket.Refusal;
 import dev.flotilla.common.liveness.GroupLiveness.State;
 import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayDeque;
+import java.util.ArrayList;
 import java.util.BitSet;
-import java.util.HashMap;
-import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Queue;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -21,7 +22,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Starts a balancer's requests as their groups have room for them. Each group and {@linkplain Kind
  * kind} of work has its own {@link Window} and {@link WaitingLine}, so a dead group or a bulk load
- * keeps nobody else waiting. So do the first few dozen sets of groups. Thread-safe.
+ * keeps nobody else waiting. A request starts when it has a place in each of its groups' windows.
+ * It takes them in the order of the groups, so it neither starves nor deadlocks. Thread-safe.
  *
  * <p>The queue has no size limit of its own, because each port limits its connections or requests.
  */
@@ -34,24 +36,16 @@ public final class AdmissionQueue {
   static final long SWEEP_NANOS = 25_000_000L;
   private static final int ABANDONED_PER_SWEEP = 2;
 
-  /** The time between the starts of a window's requests while {@link BulkLimit} pauses them. */
-  private static final long BULK_PAUSE_NANOS = 2 * SWEEP_NANOS;
-
   /** Pauses end once requests have waited for their longest wait divided by this. */
   private static final int PAUSED_WAIT_DIVISOR = 6;
 
-  /** The sets of several groups that get windows of their own. All others share a few. */
-  private static final int MAX_GROUP_SETS = 32;
+  /**
+   * The least size of a batch, at which a pipeline of small writes keeps most of its throughput.
+   */
+  static final int MIN_BATCH_UNITS = 96;
 
-  private static final int SHARED_WINDOWS = 13;
-  private static final int MIN_PAUSED_READ_UNITS = Demand.unitsOf(/* keys= */ 1, 512 << 10);
   private static final long NANOS_PER_ERROR = 500_000L;
   private static final long MAX_ERROR_DELAY_NANOS = 1_000_000_000L;
-
-  /** No group has the id 0, which stands for the groups of requests without keys. */
-  private static final BitSet NO_KEYS = BitSet.valueOf(new long[] {1});
-
-  private static final int KINDS = Kind.values().length;
 
   /** Runs a task once after a delay, on any thread. */
   public interface Timer {
@@ -73,10 +67,7 @@ public final class AdmissionQueue {
   private final LongSupplier wanRttNanos;
 
   // Guarded by this.
-  private final Map<Integer, Window> windows = new LinkedHashMap<>();
-
-  private final Map<BitSet, Integer> setNumbers = new HashMap<>();
-  private final BulkLimit bulkLimit;
+  private final Windows windows;
   private boolean isSweepScheduled;
   private long refused;
   private long lastErrorNanos;
@@ -97,7 +88,7 @@ public final class AdmissionQueue {
     this.wanRttNanos = wanRttNanos;
     this.liveness = liveness;
     this.timer = timer;
-    this.bulkLimit = new BulkLimit(liveness.nanoTime());
+    this.windows = new Windows(liveness);
     this.lastErrorNanos = liveness.nanoTime() - Window.INTERVAL_NANOS;
   }
 
@@ -106,32 +97,41 @@ public final class AdmissionQueue {
     long now = liveness.nanoTime();
     Ticket ticket = new Ticket(demand);
     synchronized (this) {
-      return tryAdmit(windowOf(demand, now), ticket, now) ? ticket : null;
+      windows.adjustIfDue(now);
+      if (takePlaces(ticket, /* turn= */ null, now) == null) {
+        return ticket;
+      }
+      leavePlaces(ticket, now);
     }
+    runCallbacks();
+    return null;
   }
 
   /** Returns true if the request may start now. Otherwise it waits to be started or refused. */
   public boolean startOrQueue(QueuedTicket ticket) {
     long now = liveness.nanoTime();
-    boolean schedulesSweep;
     synchronized (this) {
-      Window window = windowOf(ticket.demand, now);
-      if (ticket.presence() != Presence.GAVE_UP && tryAdmit(window, ticket, now)) {
+      windows.adjustIfDue(now);
+      Window full =
+          ticket.presence() == Presence.GAVE_UP
+              ? windows.of(ticket.demand.groups().nextSetBit(0), ticket.demand.kind())
+              : takePlaces(ticket, /* turn= */ null, now);
+      if (full == null) {
         return true;
       }
       ticket.queuedNanos = now;
-      window.line.add(ticket, now);
-      schedulesSweep = !isSweepScheduled;
-      isSweepScheduled = true;
+      if (!startIfHoldingUpOthers(ticket, now)) {
+        waitAt(full, ticket, now);
+        // A group that has just become live has room for those that wait.
+        startWaiting(full, now);
+      }
     }
-    if (schedulesSweep) {
-      timer.after(SWEEP_NANOS, this::sweep);
-    }
+    runCallbacks();
     return false;
   }
 
   /**
-   * Frees a request's part of its window. Does nothing if it has none.
+   * Frees a request's places. Does nothing if it has none.
    *
    * @param isAnswered whether the groups have answered, so that the latency says how busy they are
    */
@@ -139,18 +139,14 @@ public final class AdmissionQueue {
     long now = liveness.nanoTime();
     long rttNanos = wanRttNanos.getAsLong();
     synchronized (this) {
-      Window window = ticket.window;
-      if (window == null) {
-        return;
-      }
-      window.remove(ticket);
       if (isAnswered) {
-        recordAnswer(window, ticket, rttNanos, now);
+        recordAnswer(ticket, rttNanos, now);
       }
-      if (!window.line.hasTurns()) {
+      windows.adjustIfDue(now);
+      leavePlaces(ticket, now);
+      if (callbacks.isEmpty()) {
         return;
       }
-      startWaiting(window, now);
     }
     runCallbacks();
   }
@@ -180,91 +176,107 @@ public final class AdmissionQueue {
     return liveness;
   }
 
-  /** Returns the cost up to which bulk work should be put into one request now. */
-  public synchronized int bulkUnits() {
-    return Math.max(
-        BulkLimit.MIN_BATCH_UNITS, bulkLimit.units(Window.NO_SINGLE_GROUP, liveness.nanoTime()));
+  /** Returns the cost up to which bulk work for some groups should be put into one request now. */
+  public synchronized int bulkUnits(BitSet groups) {
+    if (!hasSmallRequests()) {
+      return WindowSize.MAX_UNITS;
+    }
+    IntStream ids = (groups.isEmpty() ? Demand.NO_KEYS : groups).stream();
+    int units = ids.map(group -> windows.of(group, Kind.BULK).size()).sum();
+    return Math.max(MIN_BATCH_UNITS, units);
+  }
+
+  /** Like {@link #bulkUnits(BitSet)}, for work whose groups are unknown. */
+  public int bulkUnits() {
+    return bulkUnits(Demand.NO_KEYS);
   }
 
   /** Returns whether small requests have run in the last second, to which bulk work must yield. */
-  public boolean hasSmallRequests() {
-    return bulkUnits() < Window.MAX_UNITS;
+  public synchronized boolean hasSmallRequests() {
+    long now = liveness.nanoTime();
+    windows.adjustIfDue(now);
+    return windows.hasSmallRequests(now);
   }
 
-  private Window windowOf(Demand demand, long now) {
-    BitSet groups = demand.groups();
-    int set = groups.cardinality() > 1 ? -1 - numberOf(groups, now) : groups.length();
-    return windows.computeIfAbsent(
-        set * KINDS + demand.kind().ordinal(), unused -> new Window(demand, now));
+  /**
+   * Gives a request the places that it lacks, and returns the window that it must wait for, or null
+   * if it has all. Groups that are not live come first, so that a crowd that waits for one of them
+   * holds no places at the others.
+   *
+   * @param turn the window that has given the request its turn, or null
+   */
+  private @Nullable Window takePlaces(Ticket ticket, @Nullable Window turn, long now) {
+    BitSet groups = ticket.demand.groups();
+    for (int pass = ticket.places.length > 1 ? 0 : 1; pass < 2; pass++) {
+      int group = -1;
+      for (int i = 0; i < ticket.places.length; i++) {
+        group = groups.nextSetBit(group + 1);
+        Window window = windows.of(group, ticket.demand.kind());
+        if (ticket.places[i] != null || (pass == 0 && window.isLive(now))) {
+          continue;
+        }
+        if (window != turn && (!window.hasRoom(now) || window.line.hasTurns())) {
+          return window;
+        }
+        ticket.places[i] =
+            window.add(Math.ceilDiv(ticket.demand.units(), ticket.places.length), now);
+      }
+    }
+    ticket.startedNanos = now;
+    return null;
   }
 
-  private int numberOf(BitSet groups, long now) {
-    if (setNumbers.size() < MAX_GROUP_SETS) {
-      setNumbers.putIfAbsent(groups, setNumbers.size());
-    }
-    Integer own = setNumbers.get(groups);
-    if (own != null) {
-      return own;
-    }
-    // The sets with groups that may be down stay among themselves.
-    BitSet quiet = new BitSet();
-    for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
-      quiet.set(group, liveness.of(group).stateAt(now) == State.DOWN);
-    }
-    return quiet.isEmpty()
-        ? MAX_GROUP_SETS + Math.floorMod(groups.hashCode(), SHARED_WINDOWS)
-        : MAX_GROUP_SETS + SHARED_WINDOWS + Math.floorMod(quiet.hashCode(), SHARED_WINDOWS);
-  }
-
-  private boolean hasRoom(Window window, long now) {
-    if (window.kind != Kind.BULK) {
-      return window.hasRoom(now, Window.MAX_UNITS);
-    }
-    return !(now - window.pauseEndNanos < 0 && bulkLimit.pauses(window.group, now))
-        && window.hasRoom(now, bulkLimit.units(window.group, now));
-  }
-
-  private boolean tryAdmit(Window window, Ticket ticket, long now) {
-    boolean isAdmitted = hasRoom(window, now) && !window.line.hasTurns();
-    if (isAdmitted) {
-      admit(window, ticket, now);
-    }
-    return isAdmitted;
-  }
-
-  private void admit(Window window, Ticket ticket, long now) {
-    window.add(ticket, now);
-    if (window.kind == Kind.BULK) {
-      bulkLimit.recordUse(window.group, window.unitsInFlight());
-      window.pauseEndNanos = now + pauseNanos(ticket.demand);
+  private void recordAnswer(Ticket ticket, long rttNanos, long now) {
+    for (Window.Place place : ticket.places) {
+      if (place != null) {
+        Window window = place.window();
+        windows.recordLatency(window, now - ticket.startedNanos, ticket.places.length, rttNanos);
+        if (!ticket.isOverdue) {
+          window.pauseAfter(place, ticket.startedNanos, now);
+        }
+        // A request can be answered without the router, as from a cache.
+        liveness.of(window.group).recordAnswerAt(now);
+      }
     }
   }
 
-  /** A read leaves no compaction behind, so only a very large one pauses. */
-  private static long pauseNanos(Demand bulk) {
-    return bulk.writes() || bulk.units() >= MIN_PAUSED_READ_UNITS ? BULK_PAUSE_NANOS : 0;
-  }
-
-  private void recordAnswer(Window window, Ticket ticket, long rttNanos, long now) {
-    long latencyNanos = now - ticket.startedNanos;
-    window.recordLatency(latencyNanos, rttNanos, now);
-    if (window.kind != Kind.BULK) {
-      bulkLimit.recordDelay(window.group, latencyNanos - window.unloadedNanos(rttNanos), now);
-    }
-    // A request can be answered without the router, as from a cache.
-    BitSet groups = groupsOf(ticket);
-    for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
-      liveness.of(group).recordAnswerAt(now);
+  private void leavePlaces(Ticket ticket, long now) {
+    for (int i = 0; i < ticket.places.length; i++) {
+      Window.Place place = ticket.places[i];
+      if (place != null) {
+        ticket.places[i] = null;
+        place.window().remove(place);
+        startWaiting(place.window(), now);
+      }
     }
   }
 
-  private static BitSet groupsOf(Ticket ticket) {
-    return ticket.demand.groups().isEmpty() ? NO_KEYS : ticket.demand.groups();
+  private void waitAt(Window window, QueuedTicket ticket, long now) {
+    window.line.add(ticket, now);
+    resumeAfterPause(window, now);
+    sweepLaterIfNeeded(window);
+  }
+
+  private void resumeAfterPause(Window window, long now) {
+    long pauseNanos = window.pauseEndNanos - now;
+    if (pauseNanos > 0 && window.line.hasTurns() && !window.isResumeScheduled) {
+      window.isResumeScheduled = true;
+      callbacks.add(() -> timer.after(pauseNanos, () -> resume(window)));
+    }
+  }
+
+  private void resume(Window window) {
+    long now = liveness.nanoTime();
+    synchronized (this) {
+      window.isResumeScheduled = false;
+      startWaiting(window, now);
+    }
+    runCallbacks();
   }
 
   /** Returns for how much of a request's wait one of its groups has answered nobody. */
   private long silentNanos(QueuedTicket ticket) {
-    BitSet groups = groupsOf(ticket);
+    BitSet groups = ticket.demand.groups();
     long silentNanos = 0;
     for (int group = groups.nextSetBit(0); group >= 0; group = groups.nextSetBit(group + 1)) {
       silentNanos = Math.max(silentNanos, liveness.of(group).silentNanosSince(ticket.queuedNanos));
@@ -283,12 +295,10 @@ public final class AdmissionQueue {
   }
 
   private void startWaiting(Window window, long now) {
-    while (window.line.hasTurns() && hasRoom(window, now)) {
-      QueuedTicket ticket = window.line.next(now);
-      if (ticket != null && !refuseIfExpired(window, ticket, now)) {
-        start(window, ticket, now);
-      }
+    while (window.line.hasTurns() && window.hasRoom(now)) {
+      takeTurn(window, window.line.next(now), now);
     }
+    resumeAfterPause(window, now);
   }
 
   /**
@@ -296,29 +306,39 @@ public final class AdmissionQueue {
    * reach the new connections of those clients in time, and they would give up again.
    */
   private void startAbandoned(Window window, long now) {
-    for (int i = 0; i < ABANDONED_PER_SWEEP && hasRoom(window, now); i++) {
-      QueuedTicket ticket = window.line.nextAbandoned();
-      if (ticket != null && !refuseIfExpired(window, ticket, now)) {
-        start(window, ticket, now);
-      }
+    for (int i = 0; i < ABANDONED_PER_SWEEP && window.isLive(now) && window.hasRoom(now); i++) {
+      takeTurn(window, window.line.nextAbandoned(), now);
     }
   }
 
-  private void start(Window window, QueuedTicket ticket, long now) {
-    long spentNanos = spentNanos(ticket, now);
-    admit(window, ticket, now);
-    long maxWaitNanos = Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos);
-    if (now - ticket.queuedNanos >= maxWaitNanos / PAUSED_WAIT_DIVISOR) {
-      window.pauseEndNanos = now;
+  private void takeTurn(Window window, @Nullable QueuedTicket ticket, long now) {
+    if (ticket == null || refuseIfExpired(window, ticket, now)) {
+      return;
     }
+    Window full = takePlaces(ticket, window, now);
+    long maxWaitNanos = Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos);
+    ticket.isOverdue = now - ticket.queuedNanos >= maxWaitNanos / PAUSED_WAIT_DIVISOR;
+    if (full == null) {
+      start(ticket, now);
+    } else if (ticket.presence() == Presence.GAVE_UP) {
+      refuse(ticket, Refusal.OVERLOADED);
+    } else {
+      waitAt(full, ticket, now);
+    }
+  }
+
+  private void start(QueuedTicket ticket, long now) {
+    long spentNanos = spentNanos(ticket, now);
     callbacks.add(() -> ticket.start(spentNanos));
   }
 
-  private boolean startIfHoldingUpOthers(Window window, QueuedTicket ticket, long now) {
+  /** Starts the request with the places that it has, which mostly are none. */
+  private boolean startIfHoldingUpOthers(QueuedTicket ticket, long now) {
     boolean starts =
         ticket.holdsUpOthers() && liveness.worstOf(ticket.demand.groups()) != State.LIVE;
     if (starts) {
-      start(window, ticket, now);
+      ticket.startedNanos = now;
+      start(ticket, now);
     }
     return starts;
   }
@@ -340,28 +360,34 @@ public final class AdmissionQueue {
     if (!needsDownGroup(ticket)) {
       recordShed(ticket.caller::toString);
     }
-    callbacks.add(() -> ticket.refuse(refusal));
+    callbacks.add(() -> {
+      finish(ticket, /* isAnswered= */ false);
+      ticket.refuse(refusal);
+    });
   }
 
   private void sweep() {
     long now = liveness.nanoTime();
-    boolean continues = false;
     synchronized (this) {
-      for (Window window : windows.values()) {
+      windows.adjustIfDue(now);
+      windows.forEach(window -> {
         window.line.sweep(
             now,
-            ticket ->
-                refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(window, ticket, now),
+            ticket -> refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(ticket, now),
             ticket -> refuse(ticket, Refusal.OVERLOADED));
         startWaiting(window, now);
         startAbandoned(window, now);
-        continues |= !window.line.isEmpty();
-      }
-      isSweepScheduled = continues;
+      });
+      isSweepScheduled = false;
+      windows.forEach(this::sweepLaterIfNeeded);
     }
     runCallbacks();
-    if (continues) {
-      timer.after(SWEEP_NANOS, this::sweep);
+  }
+
+  private void sweepLaterIfNeeded(Window window) {
+    if (!isSweepScheduled && !window.line.isEmpty()) {
+      isSweepScheduled = true;
+      callbacks.add(() -> timer.after(SWEEP_NANOS, this::sweep));
     }
   }
 
@@ -402,19 +428,17 @@ public final class AdmissionQueue {
   public synchronized Backlog backlog() {
     long now = liveness.nanoTime();
     Map<String, Long> unitsByCaller = new TreeMap<>();
-    int requests = 0;
+    List<QueuedTicket> waiting = new ArrayList<>();
+    windows.forEach(window -> waiting.addAll(window.line.all()));
     long longestWaitNanos = 0;
     BitSet groups = new BitSet();
-    for (Window window : windows.values()) {
-      for (QueuedTicket ticket : window.line.all()) {
-        requests++;
-        unitsByCaller.merge(ticket.caller, (long) ticket.demand.units(), Long::sum);
-        if (now - ticket.queuedNanos >= longestWaitNanos && !needsDownGroup(ticket)) {
-          longestWaitNanos = now - ticket.queuedNanos;
-          groups = ticket.demand.groups();
-        }
+    for (QueuedTicket ticket : waiting) {
+      unitsByCaller.merge(ticket.caller, (long) ticket.demand.units(), Long::sum);
+      if (now - ticket.queuedNanos >= longestWaitNanos && !needsDownGroup(ticket)) {
+        longestWaitNanos = now - ticket.queuedNanos;
+        groups = ticket.demand.groups().get(0) ? new BitSet() : ticket.demand.groups();
       }
     }
-    return new Backlog(requests, longestWaitNanos, unitsByCaller, groups);
+    return new Backlog(waiting.size(), longestWaitNanos, unitsByCaller, groups);
   }
 }

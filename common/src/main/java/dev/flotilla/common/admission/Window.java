@@ -1,76 +1,76 @@
 package dev.flotilla.common.admission;
 
+import dev.flotilla.common.admission.Demand.Kind;
+import dev.flotilla.common.admission.WindowSize.Load;
+import dev.flotilla.common.liveness.Liveness;
+
 /**
- * Limits one kind of work in flight to one group, or to one set of groups. While the window is
- * full, its size follows the latency: it shrinks if requests take longer than a target, and grows
- * otherwise. The excess then waits in the balancer, where waiting costs nothing.
+ * Limits one kind of work in flight to one group, to a size that {@link WindowSize} adjusts. The
+ * excess waits in the balancer, where waiting costs nothing.
  *
- * <p>A request that waits for a lock or for another group must not keep others out. So only the
- * requests of the last two <i>generations</i> count, each of which lasts a few usual latencies. If
- * none of them is answered, they may be slow rather than stuck, so only a few more start as probes.
- * That also holds below the limit, because a request for a dead group costs retries once it starts.
+ * <p>While the group is live, a request that takes unusually long is waiting for something else,
+ * such as a lock or another group, and must not keep others out. So only the requests of the last
+ * two <i>generations</i> count, each of which lasts two usual latencies. While the group is not
+ * live, only a few <i>probes</i> start, because a request for a dead group costs retries.
  */
 final class Window {
-  /** The least size, which is enough for group commit. */
-  static final int MIN_UNITS = 64;
-
-  static final int FIRST_UNITS = 256;
-  static final int MAX_UNITS = 16_384;
+  /** How often sizes are adjusted. */
   static final long INTERVAL_NANOS = 100_000_000L;
 
-  /** The {@link #group} of a window for several groups, or for requests without keys. */
-  static final int NO_SINGLE_GROUP = -1;
+  /** After so long without requests, nothing that was measured holds any more. */
+  static final long IDLE_NANOS = 1_000_000_000L;
 
-  private static final int MAX_FEW_GROUPS = 6;
+  /** Pauses always leave a window this rate, so that bulk work ends under any load. */
+  private static final int LEAST_UNITS_PER_SECOND = 2_000;
+
   private static final int PROBE_UNITS = 16;
-  private static final long SMALL_TARGET_NANOS = 50_000_000L;
-  private static final long BULK_TARGET_NANOS = 250_000_000L;
-  private static final long MAX_GENERATION_NANOS = 1_000_000_000L;
   private static final long MAX_BASE_NANOS = 250_000_000L;
 
-  final Demand.Kind kind;
-  final int group;
-  final WaitingLine line = new WaitingLine();
+  /** A request's part of a window. */
+  record Place(Window window, int units, long generation, boolean isProbe) {}
 
-  /** When the next request may start while {@link BulkLimit} pauses bulk work. */
+  final Kind kind;
+  final WaitingLine line = new WaitingLine();
+  final int group;
+  private final Liveness liveness;
+
+  /** The time before which no request starts. */
   long pauseEndNanos;
 
-  private int limit;
-  private boolean wasFull;
+  boolean isResumeScheduled;
+
+  private double size;
+  private int mostUsedUnits;
+
+  /** Whether the window has shrunk for other requests, and has not regained its idle size. */
+  private boolean yields;
 
   private long generation;
   private long generationStartNanos;
-  private boolean generationHasAnswer;
   private int currentUnits;
   private int previousUnits;
   private int probeUnits;
-
-  /** The units in flight that have started since {@link #generationStartNanos}. */
-  private int newestUnits;
 
   /** The least recent latency, which is due to disks and distance rather than to load. */
   private long baseNanos = MAX_BASE_NANOS;
 
   private long usualNanos;
   private long intervalStartNanos;
-  private long latencySumNanos;
-  private int latencies;
+  private long targetNanos;
+  private final Load load = new Load();
 
-  Window(Demand first, long nowNanos) {
-    this.kind = first.kind();
-    // Short pipelines over several groups share commits, so each of their keys costs less.
-    // Pipelines over many groups use a dozen windows, which must not admit too much together.
-    int groups = first.groups().cardinality();
-    boolean isLarge = kind == Demand.Kind.WRITE && groups > 1 && groups <= MAX_FEW_GROUPS;
-    this.limit = isLarge ? 4 * FIRST_UNITS : FIRST_UNITS;
-    this.group = groups == 1 ? first.groups().nextSetBit(0) : NO_SINGLE_GROUP;
+  Window(Kind kind, int group, Liveness liveness, long nowNanos) {
+    this.liveness = liveness;
+    this.kind = kind;
+    this.group = group;
+    this.size = kind.idleUnits;
     this.generationStartNanos = nowNanos;
     this.intervalStartNanos = nowNanos;
     this.pauseEndNanos = nowNanos;
   }
 
-  int unitsInFlight() {
-    return currentUnits + previousUnits;
+  int size() {
+    return (int) size;
   }
 
   /** Returns the mean latency of the last interval that had answers. */
@@ -78,78 +78,96 @@ final class Window {
     return usualNanos;
   }
 
-  /** Returns the latency of a request that meets no queue, with a margin. */
-  long unloadedNanos(long wanRttNanos) {
-    return 2 * Math.max(baseNanos, wanRttNanos);
+  private int unitsInFlight() {
+    return currentUnits + previousUnits;
   }
 
-  /** Returns whether one more request may start. It may exceed the limit by any amount. */
-  boolean hasRoom(long nowNanos, int otherLimit) {
-    long generationNanos = Math.clamp(2 * usualNanos, INTERVAL_NANOS, MAX_GENERATION_NANOS);
-    if (nowNanos - generationStartNanos >= generationNanos) {
-      endGeneration();
+  boolean isLive(long nowNanos) {
+    return liveness.isLiveAt(group, nowNanos, /* mayWrite= */ kind != Kind.READ);
+  }
+
+  /** Returns whether one more request may start. It may exceed the size by any amount. */
+  boolean hasRoom(long nowNanos) {
+    if (!isLive(nowNanos)) {
       generationStartNanos = nowNanos;
-      newestUnits = 0;
+      return probeUnits < PROBE_UNITS;
     }
-    wasFull |= unitsInFlight() >= limit;
-    boolean hasProbedEnough = probeUnits > 0 && newestUnits >= PROBE_UNITS;
-    return unitsInFlight() < Math.min(limit, otherLimit) + probeUnits
-        && (generationHasAnswer || !hasProbedEnough);
+    long generationNanos = Math.clamp(2 * usualNanos, INTERVAL_NANOS / 2, IDLE_NANOS);
+    long ended = (nowNanos - generationStartNanos) / generationNanos;
+    if (ended > 0) {
+      generation += ended;
+      generationStartNanos = nowNanos;
+      previousUnits = ended == 1 ? currentUnits : 0;
+      currentUnits = 0;
+    }
+    return unitsInFlight() < size && nowNanos - pauseEndNanos >= 0;
   }
 
-  private void endGeneration() {
-    if (!generationHasAnswer && unitsInFlight() > 0) {
-      probeUnits += PROBE_UNITS;
+  Place add(int units, long nowNanos) {
+    Place place = new Place(this, units, generation, !isLive(nowNanos));
+    currentUnits += units;
+    probeUnits += place.isProbe ? units : 0;
+    mostUsedUnits = Math.max(mostUsedUnits, unitsInFlight());
+    return place;
+  }
+
+  /**
+   * A request cannot be divided, so one that was larger than a yielding window is followed by a
+   * pause. That keeps the average in flight at the window's size.
+   */
+  void pauseAfter(Place place, long startedNanos, long nowNanos) {
+    if (yields && place.units > size) {
+      double excess = Math.min(place.units, kind.idleUnits) / size;
+      long maxNanos = Math.min(IDLE_NANOS, place.units * 1_000_000_000L / LEAST_UNITS_PER_SECOND);
+      long spreadNanos = Math.round((nowNanos - startedNanos) * excess);
+      pauseEndNanos = startedNanos + Math.min(maxNanos, spreadNanos);
+    }
+  }
+
+  void remove(Place place) {
+    probeUnits = Math.max(0, probeUnits - (place.isProbe ? place.units : 0));
+    currentUnits -= place.generation == generation ? place.units : 0;
+    previousUnits -= place.generation == generation - 1 ? place.units : 0;
+  }
+
+  /**
+   * Records the latency of a request that took so many rounds of consensus, and returns what it
+   * would have taken without a queue, with a margin.
+   */
+  long recordLatency(long latencyNanos, int rounds, long wanRttNanos) {
+    baseNanos = Math.min(baseNanos, latencyNanos / rounds);
+    long unloadedNanos = 2L * rounds * Math.max(baseNanos, wanRttNanos);
+    targetNanos = unloadedNanos + kind.targetDelayNanos;
+    load.add(latencyNanos, targetNanos);
+    return unloadedNanos;
+  }
+
+  /**
+   * Ends an interval, unless its requests have had no time to be answered.
+   *
+   * @param otherLoad the load of the requests to which this window yields, or 0
+   */
+  void adjust(double otherLoad, long nowNanos) {
+    // A probe may be stuck although the group is back.
+    probeUnits = Math.max(0, probeUnits - PROBE_UNITS);
+    long elapsedNanos = nowNanos - intervalStartNanos;
+    if (elapsedNanos < usualNanos && otherLoad <= 1) {
       return;
     }
-    generation++;
-    generationHasAnswer = false;
-    probeUnits = 0;
-    previousUnits = currentUnits;
-    currentUnits = 0;
-  }
-
-  void add(Ticket ticket, long nowNanos) {
-    ticket.window = this;
-    ticket.generation = generation;
-    ticket.startedNanos = nowNanos;
-    currentUnits += ticket.demand.units();
-    newestUnits += newestUnitsOf(ticket);
-  }
-
-  private int newestUnitsOf(Ticket ticket) {
-    return ticket.startedNanos - generationStartNanos >= 0 ? ticket.demand.units() : 0;
-  }
-
-  void remove(Ticket ticket) {
-    ticket.window = null;
-    newestUnits -= newestUnitsOf(ticket);
-    currentUnits -= ticket.generation == generation ? ticket.demand.units() : 0;
-    previousUnits -= ticket.generation == generation - 1 ? ticket.demand.units() : 0;
-  }
-
-  void recordLatency(long latencyNanos, long wanRttNanos, long nowNanos) {
-    long targetNanos =
-        (kind == Demand.Kind.BULK ? BULK_TARGET_NANOS : SMALL_TARGET_NANOS)
-            + unloadedNanos(wanRttNanos);
-    generationHasAnswer = true;
-    baseNanos = Math.min(baseNanos, latencyNanos);
-    // The cap keeps a few stuck requests from deciding the mean.
-    latencySumNanos += Math.min(latencyNanos, 8 * targetNanos);
-    latencies++;
-    if (nowNanos - intervalStartNanos < Math.max(INTERVAL_NANOS, usualNanos)) {
-      return;
+    boolean isStale = elapsedNanos >= IDLE_NANOS && unitsInFlight() == 0;
+    boolean isUnknown = load.isEmpty() && unitsInFlight() > 0;
+    double worstLoad = Math.max(isUnknown ? 1 : load.mean(), otherLoad);
+    size = isStale ? kind.idleUnits : WindowSize.next(kind, size, mostUsedUnits, worstLoad);
+    yields = (yields || otherLoad > 1) && size < kind.idleUnits;
+    if (isStale) {
+      usualNanos = 0;
+    } else if (!load.isEmpty()) {
+      usualNanos = Math.round(load.mean() * targetNanos);
+      // The base rises slowly, because a leader may move away, or a disk may slow down.
+      baseNanos = Math.min(MAX_BASE_NANOS, baseNanos + baseNanos / 512 + 1);
     }
-    usualNanos = latencySumNanos / latencies;
-    if (wasFull) {
-      double factor = Math.clamp(targetNanos / (usualNanos + 1.0), 0.5, 1.5);
-      limit = Math.clamp(Math.round(limit * factor), MIN_UNITS, MAX_UNITS);
-    }
-    // The base rises slowly, because a leader may move away, or a disk may slow down.
-    baseNanos = Math.min(MAX_BASE_NANOS, baseNanos + baseNanos / 512 + 1);
-    wasFull = false;
+    load.clear();
+    mostUsedUnits = unitsInFlight();
     intervalStartNanos = nowNanos;
-    latencySumNanos = 0;
-    latencies = 0;
   }
 }

@@ -178,6 +178,15 @@ public final class GroupLiveness {
         : overdueNanos < LATE_TO_DOWN_NANOS ? State.LATE : State.DOWN;
   }
 
+  /** Returns whether the group is live for work that reads, and may write. */
+  boolean isLiveAt(long nowNanos, boolean mayWrite) {
+    return reads.overdueNanos(nowNanos) < 0 && (!mayWrite || writes.overdueNanos(nowNanos) < 0);
+  }
+
+  boolean hasJustAnswered(long nowNanos) {
+    return nowNanos - lastAnswerNanos < MIN_LATE_NANOS;
+  }
+
   /** Returns the length of the current silence, or 0. */
   public long silentNanos() {
     long now = nanoTime.getAsLong();

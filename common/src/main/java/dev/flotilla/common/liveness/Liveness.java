@@ -37,6 +37,16 @@ public final class Liveness {
     return of(group).state() == State.LIVE;
   }
 
+  /**
+   * Returns whether a group is live for work that reads, and may write. The id 0 stands for work
+   * whose groups are unknown, which is live while it is answered, or while all groups are.
+   */
+  public boolean isLiveAt(int group, long nowNanos, boolean mayWrite) {
+    return group == 0
+        ? of(0).hasJustAnswered(nowNanos) || lateGroups().isEmpty()
+        : of(group).isLiveAt(nowNanos, mayWrite);
+  }
+
   /** Returns the worst state among some groups. */
   public State worstOf(BitSet some) {
     long now = nanoTime();

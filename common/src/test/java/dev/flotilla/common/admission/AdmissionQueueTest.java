@@ -20,9 +20,9 @@ class AdmissionQueueTest {
   private static final Demand LARGE_WRITE = Demand.ofKey(1, /* writes= */ true, 20_000);
 
   private long now;
-  private @Nullable Runnable sweep;
+  private final List<Runnable> timers = new ArrayList<>();
   private final AdmissionQueue queue =
-      new AdmissionQueue(new Liveness(() -> now), (nanos, task) -> sweep = task, () -> 0);
+      new AdmissionQueue(new Liveness(() -> now), (_, task) -> timers.add(task), () -> 0);
 
   /** The requests that have started and not finished, oldest first. */
   private final Deque<Request> running = new ArrayDeque<>();
@@ -72,7 +72,7 @@ class AdmissionQueueTest {
   }
 
   private void fillWindow() {
-    submit(Window.FIRST_UNITS, WRITE);
+    submit(Demand.Kind.WRITE.idleUnits, WRITE);
   }
 
   /** Answers the oldest running request, and returns the one that has started last. */
@@ -84,11 +84,9 @@ class AdmissionQueueTest {
   private void pass(long millis) {
     for (long end = now + millis * MILLI; now < end; ) {
       now += Math.min(AdmissionQueue.SWEEP_NANOS, end - now);
-      Runnable due = sweep;
-      sweep = null;
-      if (due != null) {
-        due.run();
-      }
+      List<Runnable> due = List.copyOf(timers);
+      timers.clear();
+      due.forEach(Runnable::run);
     }
   }
 
@@ -130,9 +128,9 @@ class AdmissionQueueTest {
     submit(100_000, WRITE);
 
     answerInRounds(20, 90);
-    assertThat(running).hasSize(Window.MIN_UNITS);
+    assertThat(running).hasSize(Demand.Kind.WRITE.leastUnits);
     answerInRounds(40, 30);
-    assertThat(running.size()).isGreaterThan(Window.FIRST_UNITS);
+    assertThat(running.size()).isGreaterThan(Demand.Kind.WRITE.idleUnits);
   }
 
   @Test
@@ -141,7 +139,7 @@ class AdmissionQueueTest {
 
     answerInRounds(20, 90);
 
-    assertThat(running.size()).isGreaterThan(Window.FIRST_UNITS);
+    assertThat(running.size()).isGreaterThan(Demand.Kind.WRITE.idleUnits);
   }
 
   @Test
@@ -154,15 +152,13 @@ class AdmissionQueueTest {
       submit(2, WRITE);
       answerInRounds(1, 15);
     }
-    assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
-    assertThat(running).hasSize(1);
+    assertThat(queue.bulkUnits()).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
+    assertThat(running.size()).isLessThanOrEqualTo(1);
 
-    submit(2, WRITE);
-    answerInRounds(3, 40);
-    pass(200);
-    assertThat(running).as("what starts after a pause for very late requests").isNotEmpty();
+    pass(100);
+    assertThat(running).as("what starts after a pause").isNotEmpty();
 
-    answerInRounds(30, 40);
+    answerInRounds(45, 40);
     assertThat(running.size()).isGreaterThan(20);
   }
 
@@ -182,7 +178,7 @@ class AdmissionQueueTest {
       answerInRounds(1, 1);
     }
 
-    assertThat(queue.bulkUnits()).isEqualTo(BulkLimit.MIN_BATCH_UNITS);
+    assertThat(queue.bulkUnits()).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
     assertThat(running.size()).isGreaterThan(20);
   }
 
@@ -226,7 +222,7 @@ class AdmissionQueueTest {
   }
 
   @Test
-  void stuckRequestsStopCounting() {
+  void aFewProbesStartAtASilentGroup() {
     fillWindow();
     Request next = submit(WRITE, "app");
 
@@ -240,6 +236,9 @@ class AdmissionQueueTest {
     List<Request> all = submit(10_000, WRITE);
 
     pass(2_975);
+    for (int left = running.size(); left > 0; left--) {
+      queue.finish(running.removeFirst(), /* isAnswered= */ false);
+    }
     assertThat(running.getLast().spentNanos).isGreaterThan(TIMEOUT_NANOS / 2);
     assertThat(all.getLast().refusal).isNull();
     pass(25);
@@ -329,9 +328,9 @@ class AdmissionQueueTest {
       request.submit();
     }
 
-    pass(100);
+    pass(50);
 
-    assertThat(running).hasSize(8);
+    assertThat(running).hasSize(4);
     assertThat(submit(WRITE, "app").hasStarted).isTrue();
   }
 

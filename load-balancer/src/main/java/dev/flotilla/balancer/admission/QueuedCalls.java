@@ -89,12 +89,13 @@ public final class QueuedCalls {
       Permit permit, List<? extends KvRequest> requests, CallOptions options) {
     List<CompletableFuture<KvAnswer>> answers = new ArrayList<>(requests.size());
     Map<BitSet, Part> open = new LinkedHashMap<>();
-    int maxUnits = permit.admission.queue().bulkUnits();
     for (KvRequest request : requests) {
       Demand demand = demandOf(permit, List.of(request));
-      Part part = open.computeIfAbsent(demand.groups(), _ -> new Part());
+      Part part =
+          open.computeIfAbsent(
+              demand.groups(), groups -> new Part(permit.admission.queue().bulkUnits(groups)));
       answers.add(part.add(request, answers.size(), demand.units()));
-      if (part.units >= maxUnits) {
+      if (part.units >= part.maxUnits) {
         open.remove(demand.groups());
         part.send(permit, options);
       }
@@ -113,7 +114,12 @@ public final class QueuedCalls {
     /** Completes the requests that met a dead group, whose errors {@link QueuedCall} paces. */
     private final Queue<Runnable> heldErrors = new ConcurrentLinkedQueue<>();
 
+    private final int maxUnits;
     private int units;
+
+    Part(int maxUnits) {
+      this.maxUnits = maxUnits;
+    }
 
     CompletableFuture<KvAnswer> add(KvRequest request, int position, int requestUnits) {
       positions.add(position);
@@ -191,6 +197,6 @@ public final class QueuedCalls {
         bytes += txn.bytes();
       }
     }
-    return Demand.of(groups, writes, keys, bytes, requests.size());
+    return Demand.of(groups, Demand.isBulk(keys, bytes / requests.size()), writes, keys, bytes);
   }
 }

@@ -17,6 +17,7 @@ import dev.flotilla.proto.mvcc.v1.RangeRequest;
 import dev.flotilla.proto.mvcc.v1.RangeResponse;
 import dev.flotilla.proto.mvcc.v1.ResponseHeader;
 import io.grpc.Status;
+import java.util.BitSet;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -145,7 +146,9 @@ final class RangeCall {
 
   /** Returns a size at which a page has few keys while small requests wait for their group. */
   private int pageBytes() {
-    long keys = (long) KEYS_PER_BULK_UNIT * call.permit().admission().queue().bulkUnits();
+    BitSet group = new BitSet();
+    group.set(store.group());
+    long keys = (long) KEYS_PER_BULK_UNIT * call.permit().admission().queue().bulkUnits(group);
     return Math.clamp(keys * bytesPerKey, FIRST_PAGE_BYTES, PAGE_BYTES);
   }
 

@@ -91,9 +91,7 @@ final class PermitQueueingTest {
   @Test
   void aRequestThatStartsJustBeforeItsTimeoutHasTimeToBeAnswered() {
     BitSet groups = Demand.ofKey(1, /* writes= */ false, 0).groups();
-    Ticket stuck =
-        queue.tryStart(
-            new Demand(groups, Demand.Kind.READ, /* writes= */ false, /* units= */ 100_000));
+    Ticket stuck = queue.tryStart(new Demand(groups, Demand.Kind.READ, /* units= */ 100_000));
     CompletableFuture<KvAnswer> answer = permit.read(GET, CallOptions.DEFAULT);
     nowNanos = TestGates.LIMITS.maxTimeout().minusMillis(1).toNanos();
     queue.finish(stuck, /* isAnswered= */ false);

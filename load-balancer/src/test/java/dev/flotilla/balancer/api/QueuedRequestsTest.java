@@ -10,11 +10,14 @@ import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.LatencyPhase;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
+import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Presence;
+import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import java.util.ArrayDeque;
 import java.util.List;
+import java.util.Queue;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
@@ -26,8 +29,11 @@ final class QueuedRequestsTest {
   private static final KvAnswer WRITTEN = new KvAnswer.Written(1, 1, 1, /* existed= */ false);
 
   private final FakeKv kv = new FakeKv(1);
+  private final Queue<Runnable> sweeps = new ArrayDeque<>();
+  private long nowNanos;
+  private final Liveness liveness = new Liveness(() -> nowNanos);
   private final AdmissionControl gate =
-      TestGates.open(kv, TestGates.LIMITS, new SimpleMeterRegistry());
+      TestGates.open(kv, new AdmissionQueue(liveness, (_, sweep) -> sweeps.add(sweep), () -> 0));
   private final CompletableFuture<KvAnswer> held = kv.hold();
   private final Permit permit = gate.tryAdmit(gate.connect("app"));
 
@@ -39,6 +45,7 @@ final class QueuedRequestsTest {
 
   @BeforeEach
   void fillTheWindow() {
+    kv.liveness = liveness;
     var _ = gate.tryAdmit(gate.connect("app")).execute(put("first"), CallOptions.DEFAULT);
   }
 
@@ -70,19 +77,30 @@ final class QueuedRequestsTest {
   }
 
   @Test
-  void aRequestThatExpiresInTheQueueIsRefusedAsNotApplied() throws Exception {
+  void aRequestThatExpiresInTheQueueIsRefusedAsNotApplied() {
     CallOptions options = new CallOptions(TimeUnit.MILLISECONDS.toNanos(1), null);
 
-    requireRefusedWithoutEffect(permit.execute(put("a"), options).get());
+    CompletableFuture<KvAnswer> answer = permit.execute(put("a"), options);
+
+    sweepAfter(25);
+
+    requireRefusedWithoutEffect(answer.resultNow());
   }
 
   @Test
-  void theRequestOfAClientThatGaveUpIsDropped() throws Exception {
+  void theRequestOfAClientThatGaveUpIsDropped() {
     CompletableFuture<KvAnswer> answer = permit.execute(put("a"), CallOptions.DEFAULT);
 
     permit.clientWait().onClientLeft(Presence.GAVE_UP);
+    sweepAfter(25);
+    sweepAfter(500);
 
-    requireRefusedWithoutEffect(answer.get());
+    requireRefusedWithoutEffect(answer.resultNow());
+  }
+
+  private void sweepAfter(long millis) {
+    nowNanos += TimeUnit.MILLISECONDS.toNanos(millis);
+    sweeps.remove().run();
   }
 
   private void requireRefusedWithoutEffect(KvAnswer answer) {

@@ -38,8 +38,8 @@ final class SilentGroupTest {
   private final CompletableFuture<KvAnswer> held = kv.hold();
   private final MeterRegistry registry = new SimpleMeterRegistry();
   private final Queue<Runnable> sweeps = new ArrayDeque<>();
-  private long skippedNanos;
-  private final Liveness liveness = new Liveness(() -> System.nanoTime() + skippedNanos);
+  private long nowNanos;
+  private final Liveness liveness = new Liveness(() -> nowNanos);
   private final AdmissionControl gate =
       new AdmissionControl(
           kv,
@@ -73,7 +73,7 @@ final class SilentGroupTest {
         .hasSizeGreaterThanOrEqualTo(32)
         .allMatch(text -> text.startsWith("HTTP/1.1 503"))
         .allMatch(text -> text.contains("NO_LEADER") && text.contains("not_applied"));
-    assertThat(kv.seen).hasSize(1);
+    assertThat(kv.seen).as("the first request and a probe").hasSize(2);
   }
 
   @Test
@@ -109,7 +109,7 @@ final class SilentGroupTest {
   @Test
   void aGroupThatAnswersAgainLosesNoFurtherRequest() {
     List<TestConnection> puts = Stream.generate(() -> put(1)).limit(20).toList();
-    skippedNanos += TimeUnit.SECONDS.toNanos(3);
+    nowNanos += TimeUnit.SECONDS.toNanos(3);
 
     held.complete(new KvAnswer.Written(1, 1, 1, /* existed= */ false));
 
@@ -117,7 +117,7 @@ final class SilentGroupTest {
   }
 
   private void sweepAfter(int seconds) {
-    skippedNanos += TimeUnit.SECONDS.toNanos(seconds);
+    nowNanos += TimeUnit.SECONDS.toNanos(seconds);
     sweeps.remove().run();
   }
 

@@ -2,6 +2,7 @@ package dev.flotilla.redis.job;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.PhaseTimer;
+import dev.flotilla.common.admission.Demand;
 import dev.flotilla.proto.kv.v1.KeyPattern;
 import dev.flotilla.redis.command.CommandFlag;
 import dev.flotilla.redis.command.CommandGroup;
@@ -258,6 +259,14 @@ public final class Job implements Waiter.Run {
 
   public boolean needsCluster() {
     return watched != null || commands.getFirst().spec().needsCluster();
+  }
+
+  /**
+   * Returns whether the job's client sends bulk work. The single commands of many clients do not
+   * add up to that, and a worker that waits for many queues pops from only one.
+   */
+  public boolean isBulk() {
+    return !mayBlock() && (source.hasLongPipeline || Demand.isBulk(keys.size(), bytes));
   }
 
   public boolean runsAlone() {

@@ -87,11 +87,9 @@ final class BatchTicket extends QueuedTicket {
       }
       bytes += job.mayBlock() ? 0 : job.bytes;
       writes |= job.mayWrite();
-      isBulk |= job.source.hasLongPipeline;
+      isBulk |= job.isBulk();
     }
-    // The commands of many clients on a hot key are no bulk work, however many bytes they have.
-    Demand demand = Demand.of(groups, writes, keys, bytes, jobs.size());
-    return isBulk ? demand.asBulk() : demand;
+    return Demand.of(groups, isBulk, writes, keys, bytes);
   }
 
   @Override

@@ -181,15 +181,16 @@ final class Lane implements Assignment.JobQueue {
 
   /**
    * Removes and returns the jobs of the next batch, which are none if all must wait. Bulk work is
-   * added up to a {@linkplain Demand#units cost} of {@code maxUnits}, or more if it spans many
-   * groups.
+   * added only up to the {@linkplain Demand#units cost} that admission has room for.
    */
-  List<Job> take(int maxJobs, int maxUnits, BatchContext context) {
+  List<Job> take(int maxJobs, BatchContext context) {
     lingerQueueSize = 0;
     List<Job> jobs = new ArrayList<>(Math.min(queue.size(), maxJobs));
     long bytes = 0;
     int keys = 0;
     BitSet groups = new BitSet();
+    int sizedGroups = -1;
+    int bulkUnits = 0;
     Object batchToken = new Object();
     while (!queue.isEmpty() && jobs.size() < maxJobs) {
       Job job = queue.getFirst();
@@ -205,12 +206,14 @@ final class Lane implements Assignment.JobQueue {
           groups.set(context.groupOf(key.key));
         }
       }
-      int bulkUnits = Math.max(maxUnits, MIN_UNITS_PER_GROUP * groups.cardinality());
+      boolean isBulk = job.isBulk();
+      if (isBulk && sizedGroups < groups.cardinality()) {
+        sizedGroups = groups.cardinality();
+        int maxUnits = context.environment.admission().bulkUnits(groups);
+        bulkUnits = Math.max(maxUnits, MIN_UNITS_PER_GROUP * sizedGroups);
+      }
       // A batch of probes reads its keys in one cache lookup, which has a lower key limit.
       int maxKeys = job.isProbe ? Lookup.MAX_KEYS : MAX_KEYS;
-      boolean isBulk =
-          job.source.hasLongPipeline
-              || (!isSmallRequest(job) && Demand.isBulk(keys, bytes, jobs.size() + 1));
       // The commands of a pipeline on one key cost few units, but still take the engine loop's
       // time.
       boolean fitsBulk =
@@ -222,22 +225,13 @@ final class Lane implements Assignment.JobQueue {
           bytes <= MAX_ARGUMENT_BYTES
               && keys <= maxKeys
               && !job.runsAlone()
-              && (job.mayBlock() || !isBulk || fitsBulk);
+              && (!isBulk || fitsBulk);
       if (!jobs.isEmpty() && (!fits || jobs.getFirst().runsAlone())) {
         break;
       }
       jobs.add(queue.removeFirst());
     }
     return jobs;
-  }
-
-  /**
-   * The single commands of many clients, such as a task queue's workers, do not add up to bulk
-   * work.
-   */
-  private static boolean isSmallRequest(Job job) {
-    return job.source.assignment.jobs == 1
-        && !Demand.isBulk(job.keys.size(), job.bytes, /* commands= */ 1);
   }
 
   /** Returns the connection or key that the job must wait for, or null if the job can run. */

@@ -107,11 +107,9 @@ public final class LaneScheduler {
     List<Lane> due = ready;
     ready = new ArrayList<>();
     AdmissionQueue admission = context.environment.admission();
-    int maxUnits = admission.bulkUnits();
     int maxJobs = context.commandsPerCommit();
     for (Lane lane : due) {
-      List<Job> jobs =
-          lane.current().isReady() ? lane.current().take(maxJobs, maxUnits, context) : List.of();
+      List<Job> jobs = lane.current().isReady() ? lane.current().take(maxJobs, context) : List.of();
       if (jobs.stream().anyMatch(Job::needsCluster)) {
         lane.current().activeBatches++;
         BatchTicket ticket = new BatchTicket(context, lane, jobs, this::onWaitEnded);
@@ -177,7 +175,6 @@ public final class LaneScheduler {
   }
 
   private void start(LaneBatch batch) {
-
     newProcessor(batch).start();
   }
 

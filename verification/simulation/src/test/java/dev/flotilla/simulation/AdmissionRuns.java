@@ -8,6 +8,7 @@ import dev.flotilla.common.admission.Presence;
 import dev.flotilla.common.admission.QueuedTicket;
 import dev.flotilla.common.admission.QueuedTicket.Refusal;
 import dev.flotilla.common.admission.Ticket;
+import dev.flotilla.common.liveness.GroupLiveness;
 import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayDeque;
@@ -16,6 +17,7 @@ import java.util.BitSet;
 import java.util.Comparator;
 import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
 import java.util.PriorityQueue;
 import java.util.Queue;
 import java.util.function.Consumer;
@@ -27,7 +29,10 @@ public final class AdmissionRuns {
   private static final List<Consumer<AdmissionRuns>> SCRIPTS =
       List.of(
           AdmissionRuns::eachGroupAndKindHasItsOwnWindow,
-          AdmissionRuns::rareSetsOfGroupsShareNoWindowWithADeadGroup,
+          AdmissionRuns::aRequestNeedsRoomInEachOfItsGroups,
+          AdmissionRuns::aCrowdThatNeedsADeadGroupLeavesTheOthersAlone,
+          AdmissionRuns::aRefusedRequestLeavesItsPlaces,
+          AdmissionRuns::readsGoOnWhileWritesAreNotAnswered,
           AdmissionRuns::bytesCountAgainstTheWindow,
           AdmissionRuns::aDeadlineThatCannotBeMetIsRefusedEarly,
           AdmissionRuns::aBusyGroupKeepsARequestWaitingForAMinute,
@@ -35,14 +40,14 @@ public final class AdmissionRuns {
           AdmissionRuns::aSilentGroupIsNotReportedAsOverload,
           AdmissionRuns::aDeadlineBeyondTheTimeoutWaitsForABusyGroup,
           AdmissionRuns::aDeadlineBeyondTheTimeoutDoesNotWaitForASilentGroup,
-          AdmissionRuns::onlyAGroupThatIsOnTimeIgnoresASlowOne,
+          AdmissionRuns::onlyAGroupWithSmallRequestsIgnoresASlowOne,
           AdmissionRuns::batchesKeepALeastSize,
-          AdmissionRuns::bulkWorkPausesWhileSmallRequestsAreVeryLate,
+          AdmissionRuns::bulkWorkPausesWhileSmallRequestsAreLate,
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::pausesEndLongBeforeADeadline,
-          AdmissionRuns::bulkWorkDoesNotPauseForAnotherGroup,
-          AdmissionRuns::smallBulkReadsHardlyPause,
-          AdmissionRuns::theLargestReadsPauseLikeWrites,
+          AdmissionRuns::aPauseHasALimit,
+          AdmissionRuns::theLargestValuesDoNotPauseWhileNobodyIsLate,
+          AdmissionRuns::anIdleWindowForgetsItsSize,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
           AdmissionRuns::abandonedRequestsStartSlowly,
           AdmissionRuns::fewAbandonedRequestsAreKeptAndOnlyBriefly,
@@ -50,8 +55,8 @@ public final class AdmissionRuns {
           AdmissionRuns::theNewestGoFirstWhileDeadlinesPass,
           AdmissionRuns::onlyAFullWindowGrows,
           AdmissionRuns::distanceIsNotLoad,
+          AdmissionRuns::aSecondPhaseIsNotLoad,
           AdmissionRuns::aLastingLatencyStopsCountingAsLoad,
-          AdmissionRuns::aWindowWithoutAnswersAdmitsAFewProbes,
           AdmissionRuns::aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered,
           AdmissionRuns::manyErrorsOfADeadGroupAreDelayedWithinBounds,
           AdmissionRuns::stuckRequestsStopCountingWhileOthersAreAnswered);
@@ -60,6 +65,12 @@ public final class AdmissionRuns {
   private static final long LONG_DEADLINE_MILLIS = 10_000;
   private static final Demand WRITE = writeTo(1);
   private static final Demand LARGE_WRITE = Demand.ofKey(1, /* writes= */ true, 20_000);
+
+  private static final Demand HUGE_WRITE =
+      new Demand(WRITE.groups(), WRITE.kind(), /* units= */ 1_000_000);
+
+  /** A request in flight, and its wait for each of its groups. */
+  private record Running(Ticket ticket, List<GroupLiveness.Wait> waits) {}
 
   private record Timer(long dueNanos, Runnable task) {}
 
@@ -72,7 +83,7 @@ public final class AdmissionRuns {
           new Liveness(() -> now),
           (nanos, task) -> timers.add(new Timer(now + nanos, task)),
           () -> wanRttNanos);
-  private final Deque<Ticket> running = new ArrayDeque<>();
+  private final Deque<Running> running = new ArrayDeque<>();
   private final List<Request> started = new ArrayList<>();
 
   private final class Request extends QueuedTicket {
@@ -112,7 +123,7 @@ public final class AdmissionRuns {
     @Override
     protected void start(long spentNanos) {
       started.add(this);
-      running.add(this);
+      send(this, demand);
     }
 
     @Override
@@ -133,19 +144,42 @@ public final class AdmissionRuns {
     require(fill(WRITE) > 0, "a small write waits for large ones");
     require(fill(Demand.ofKey(1, /* writes= */ false, 100)) > 0, "a read waits for writes");
     require(fill(writeTo(2)) > 0, "a write waits for another group");
-    fill(writeTo(1, 2));
-    require(fill(writeTo(2, 3)) > 0, "a write waits for another set of groups");
   }
 
-  private void rareSetsOfGroupsShareNoWindowWithADeadGroup() {
-    IntStream.range(2, 100).forEach(group -> fill(writeTo(1, group)));
+  private void aRequestNeedsRoomInEachOfItsGroups() {
+    fill(writeTo(2));
+    Request both = new Request(writeTo(1, 2), QueuedTicket.NO_DEADLINE).submit();
+    require(started.isEmpty(), "a request has started although one of its groups is full");
+
+    fill(WRITE);
+    submit(1_000, Presence.WAITING);
+    answer(1);
+    require(started.contains(both), "a request for two busy groups starves");
+  }
+
+  private void aCrowdThatNeedsADeadGroupLeavesTheOthersAlone() {
+    int size = fill(WRITE);
     answerAllAfter(1);
-    var _ = queue.liveness().of(1).await(/* isWrite= */ false);
+    var _ = queue.liveness().of(2).await(/* isWrite= */ false);
     pass(1_000);
-    IntStream.range(2, 100).forEach(group -> fill(writeTo(group)));
-    answerAllAfter(1);
-    IntStream.range(2, 100).forEach(group -> fill(writeTo(1, group)));
-    require(fill(writeTo(2, 3)) > 0, "a write waits for a dead group that it does not need");
+    IntStream.range(0, 2_000)
+        .forEach(i -> new Request(writeTo(1, 2, 3 + i % 50), QueuedTicket.NO_DEADLINE).submit());
+    require(fill(WRITE) > size / 2, "a write waits for a dead group that it does not need");
+  }
+
+  private void aRefusedRequestLeavesItsPlaces() {
+    fill(writeTo(2));
+    Demand both = new Demand(writeTo(1, 2).groups(), WRITE.kind(), HUGE_WRITE.units());
+    new Request(both, /* deadlineNanos= */ MILLI).submit();
+    pass(30);
+    require(fill(WRITE) > 0, "a refused request keeps others out");
+  }
+
+  private void readsGoOnWhileWritesAreNotAnswered() {
+    var _ = queue.liveness().of(1).await(/* isWrite= */ true);
+    pass(1_000);
+    require(fill(WRITE) <= 16, "writes start at a group with a stalled disk");
+    require(fill(Demand.ofKey(1, /* writes= */ false, 100)) > 100, "reads wait for a stalled disk");
   }
 
   private void bytesCountAgainstTheWindow() {
@@ -162,20 +196,22 @@ public final class AdmissionRuns {
   }
 
   private void aBusyGroupKeepsARequestWaitingForAMinute() {
-    fillBeyondProbes();
-    expectRefusalByBusyGroup(new Request().submit(), /* atMillis= */ 60_000);
+    expectRefusalByBusyGroup(new Request(), /* atMillis= */ 60_000);
   }
 
   private void aDeadlineBeyondTheTimeoutWaitsForABusyGroup() {
-    fillBeyondProbes();
-    expectRefusalByBusyGroup(new Request(LONG_DEADLINE_MILLIS).submit(), LONG_DEADLINE_MILLIS);
+    expectRefusalByBusyGroup(new Request(LONG_DEADLINE_MILLIS), LONG_DEADLINE_MILLIS);
   }
 
   private void expectRefusalByBusyGroup(Request request, long atMillis) {
+    IntStream.range(0, 2_000)
+        .forEach(_ -> new Request(HUGE_WRITE, QueuedTicket.NO_DEADLINE).submit());
+    request.submit();
     while (now < atMillis * MILLI) {
-      require(request.refusal == null, "a patient request was refused early");
-      queue.finish(queue.tryStart(LARGE_WRITE), /* isAnswered= */ true);
-      pass(100);
+      require(
+          request.refusal == null || now >= (atMillis - 100) * MILLI,
+          "a patient request was refused early");
+      answerAllAfter(100);
     }
     require(request.refusal == Refusal.OVERLOADED, "a long wait ended in " + request.refusal);
   }
@@ -205,7 +241,7 @@ public final class AdmissionRuns {
     require(request.refusal == Refusal.NO_PROGRESS, "a silent group caused " + request.refusal);
   }
 
-  private void onlyAGroupThatIsOnTimeIgnoresASlowOne() {
+  private void onlyAGroupWithSmallRequestsIgnoresASlowOne() {
     require(
         loadBesideSlowGroup(/* smallWrites= */ 2) > 20,
         "bulk work is held back for another group that is slow");
@@ -214,45 +250,55 @@ public final class AdmissionRuns {
         "a group without small requests counts as on time");
   }
 
-  private void bulkWorkPausesWhileSmallRequestsAreVeryLate() {
+  private void bulkWorkPausesWhileSmallRequestsAreLate() {
     queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
     int paused = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(paused > 20 && paused < 60, paused + " large writes beside very late requests");
-    int unpaused = bulkStartsBeside(/* latencyMillis= */ 15, /* seconds= */ 2);
-    require(unpaused > 200, unpaused + " large writes beside requests that are only late");
+    require(paused > 20 && paused < 200, paused + " large writes beside late requests");
+    int unpaused = bulkStartsBeside(/* latencyMillis= */ 5, /* seconds= */ 2);
+    require(unpaused > 300, unpaused + " large writes beside requests that are on time");
   }
 
   private void bulkWorkThatHasWaitedLongDoesNotPause() {
     queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
     int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(writes > 200, "only " + writes + " large writes after a long wait");
+    require(writes > 300, "only " + writes + " large writes after a long wait");
   }
 
   private void pausesEndLongBeforeADeadline() {
     queueBulkWork(LARGE_WRITE, LONG_DEADLINE_MILLIS * MILLI);
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(writes > 200, "only " + writes + " large writes with a deadline");
+    require(writes > 300, "only " + writes + " large writes with a deadline");
   }
 
-  private void bulkWorkDoesNotPauseForAnotherGroup() {
-    queueBulkWork(Demand.ofKey(2, /* writes= */ true, 20_000), QueuedTicket.NO_DEADLINE);
-    int writes = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(writes > 200, "only " + writes + " large writes beside a slow group");
+  private void aPauseHasALimit() {
+    queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
+    started.clear();
+    for (int i = 0; i < 100; i++) {
+      submit(1, Presence.WAITING);
+      answerAllAfter(40);
+    }
+    require(started.size() - 100 >= 60, "a pause has lasted for many latencies");
   }
 
-  private void smallBulkReadsHardlyPause() {
-    queueBulkWork(Demand.ofKey(1, /* writes= */ false, 20_000), QueuedTicket.NO_DEADLINE);
-    int reads = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(reads > 200, "only " + reads + " reads of 20 kB beside very late requests");
+  private void theLargestValuesDoNotPauseWhileNobodyIsLate() {
+    Demand largest = Demand.ofKey(1, /* writes= */ false, 4 << 20);
+    for (int i = 0; i < 20; i++) {
+      require(fill(largest) > 0, "a large value waits at an idle group");
+      answerAllAfter(20);
+      require(fill(largest) > 0, "a large value waits after another");
+      answerAllAfter(20);
+      pass(300);
+    }
   }
 
-  private void theLargestReadsPauseLikeWrites() {
-    queueBulkWork(Demand.ofKey(1, /* writes= */ false, 1 << 20), QueuedTicket.NO_DEADLINE);
-    int reads = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
-    require(reads < 60, reads + " reads of 1 MiB beside very late requests");
+  private void anIdleWindowForgetsItsSize() {
+    int first = saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
+    require(saturate(/* rounds= */ 10, /* latencyMillis= */ 160) < first, "no window has shrunk");
+    pass(2_000);
+    require(fill(WRITE) == first, "an old overload limits new requests");
   }
 
   private void queueBulkWork(Demand demand, long deadlineNanos) {
@@ -264,7 +310,7 @@ public final class AdmissionRuns {
   private int bulkStartsBeside(long latencyMillis, int seconds) {
     started.clear();
     for (long end = now + seconds * 1_000 * MILLI; now < end; ) {
-      Ticket small = queue.tryStart(WRITE);
+      Ticket small = Objects.requireNonNull(queue.tryStart(WRITE));
       for (int millis = 0; millis < latencyMillis; millis += 5) {
         answerAllAfter(5);
       }
@@ -285,7 +331,7 @@ public final class AdmissionRuns {
   private int loadBesideSlowGroup(int smallWrites) {
     int largeWrites = 0;
     for (int round = 0; round < 60; round++) {
-      running.add(queue.tryStart(writeTo(2)));
+      new Request(writeTo(2), QueuedTicket.NO_DEADLINE).submit();
       answerAllAfter(round == 0 ? 1 : 50);
       submit(smallWrites, Presence.WAITING);
       largeWrites = fill(LARGE_WRITE);
@@ -295,12 +341,15 @@ public final class AdmissionRuns {
   }
 
   private void aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent() {
-    fillBeyondProbes();
+    fill(WRITE);
+    submit(100, Presence.WAITING);
     submit(1, Presence.WAITING).getFirst().holdsUpOthers = true;
     pass(40);
     require(started.isEmpty(), "a request has bypassed the window");
     pass(100);
-    require(!started.isEmpty(), "a request for a silent group holds up others");
+    require(
+        started.stream().anyMatch(request -> request.holdsUpOthers),
+        "a request for a silent group holds up others");
   }
 
   private void abandonedRequestsStartSlowly() {
@@ -362,6 +411,17 @@ public final class AdmissionRuns {
         "distance has shrunk the window");
   }
 
+  private void aSecondPhaseIsNotLoad() {
+    wanRttNanos = 60 * MILLI;
+    int first = fill(writeTo(1, 2));
+    answerAllAfter(1);
+    fill(writeTo(1, 2));
+    for (int i = 0; i < 10; i++) {
+      answerAllAfter(240);
+      require(fill(writeTo(1, 2)) >= first, "commits of two phases have shrunk the window");
+    }
+  }
+
   private void aLastingLatencyStopsCountingAsLoad() {
     int first = saturate(/* rounds= */ 1, /* latencyMillis= */ 40);
     require(
@@ -372,21 +432,16 @@ public final class AdmissionRuns {
         "a slower disk has shrunk the window for good");
   }
 
-  private void aWindowWithoutAnswersAdmitsAFewProbes() {
-    int size = fill(WRITE);
-    pass(150);
-    int probes = fill(WRITE);
-    require(probes > 0 && probes < size / 4, probes + " probes have started");
-  }
-
   private void aWindowWithRoomAdmitsOnlyProbesUntilOneIsAnswered() {
     submit(1, Presence.WAITING);
     pass(150);
     int probes = fill(WRITE);
-    require(probes <= 16, probes + " requests have started at a silent group");
+    require(probes > 0 && probes <= 16, probes + " requests have started at a silent group");
 
-    queue.finish(running.removeLast(), /* isAnswered= */ false);
+    queue.finish(running.removeLast().ticket, /* isAnswered= */ false);
     require(fill(WRITE) == 1, "a probe that has ended keeps its place");
+    pass(150);
+    require(fill(WRITE) > 0, "probes that are stuck keep the next ones out");
     answer(1);
     require(fill(WRITE) > 100, "an answer has not opened the window");
   }
@@ -411,6 +466,7 @@ public final class AdmissionRuns {
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {
     int size = fill(WRITE);
     answer(1);
+    running.forEach(stuck -> stuck.waits.forEach(GroupLiveness.Wait::recordAnswer));
     running.clear();
     for (int i = 0; i < 40; i++) {
       submit(1, Presence.WAITING);
@@ -422,7 +478,7 @@ public final class AdmissionRuns {
   private static Demand writeTo(int... groups) {
     BitSet set = new BitSet();
     IntStream.of(groups).forEach(set::set);
-    return Demand.of(set, /* writes= */ true, groups.length, /* bytes= */ 100, /* commands= */ 1);
+    return new Demand(set, Demand.Kind.WRITE, groups.length);
   }
 
   private List<Request> submit(int count, Presence presence) {
@@ -439,14 +495,24 @@ public final class AdmissionRuns {
   private int fill(Demand demand) {
     int before = running.size();
     for (Ticket next = queue.tryStart(demand); next != null; next = queue.tryStart(demand)) {
-      running.add(next);
+      send(next, demand);
     }
     return running.size() - before;
   }
 
+  private void send(Ticket ticket, Demand demand) {
+    List<GroupLiveness.Wait> waits =
+        demand.groups().stream()
+            .mapToObj(group -> queue.liveness().of(group).await(/* isWrite= */ false))
+            .toList();
+    running.add(new Running(ticket, waits));
+  }
+
+  /** Makes group 1 silent, and lets one request take the place of all probes. */
   private void fillBeyondProbes() {
-    var _ = queue.liveness().of(1).await(/* isWrite= */ false);
-    fill(new Demand(WRITE.groups(), WRITE.kind(), /* writes= */ true, /* units= */ 1_000_000));
+    fill(WRITE);
+    pass(100);
+    fill(HUGE_WRITE);
   }
 
   /** Fills the window and answers it in each round, and returns its size in the last one. */
@@ -466,7 +532,9 @@ public final class AdmissionRuns {
 
   private void answer(int count) {
     for (int i = 0; i < count; i++) {
-      queue.finish(running.removeFirst(), /* isAnswered= */ true);
+      Running oldest = running.removeFirst();
+      oldest.waits.forEach(GroupLiveness.Wait::recordAnswer);
+      queue.finish(oldest.ticket, /* isAnswered= */ true);
     }
   }
 

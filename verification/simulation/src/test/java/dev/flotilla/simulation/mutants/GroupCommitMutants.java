@@ -210,9 +210,10 @@ final class GroupCommitMutants {
         lockWait("one-lock-is-contention", "one locked key holds up a lane")
             .edit("LaneBatch", "else if (!wait.key.equals(key))", "else"),
         of("many-groups-admit-more", Focus.BATCHING_RULES, "pipelines start at once and time out")
-            .edit("Window", "MAX_FEW_GROUPS = 6", "MAX_FEW_GROUPS = 1_000"),
+            .edit(
+                "AdmissionQueue", "Math.ceilDiv(ticket.demand.units(), ticket.places.length)", "0"),
         of("workers-count-as-bulk", Focus.BATCHING_RULES, "a queue's batches are cut short")
-            .edit("Lane", "!isSmallRequest(job)", "true"),
+            .edit("Lane", "= job.isBulk();", "= job.isBulk() || Demand.isBulk(keys, 0);"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")

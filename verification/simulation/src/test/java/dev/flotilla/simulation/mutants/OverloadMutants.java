@@ -13,7 +13,65 @@ final class OverloadMutants {
   static List<Mutant> all() {
     return List.of(
         of("window-never-shrinks", Focus.TRIPLED_LOAD, "latency does not limit the work in flight")
-            .edit("Window", "if (wasFull) {", "if (false) {"),
+            .edit("WindowSize", "Math.clamp(1 / load, 0.5, 1.5)", "Math.clamp(1 / load, 1.0, 1.5)"),
+        of("window-never-grows", Focus.ADMISSION_RULES, "a fast group stays underused")
+            .edit("WindowSize", "0.5, 1.5)", "0.5, 1.0)"),
+        of("unused-window-grows", Focus.ADMISSION_RULES, "the next burst meets no limit")
+            .edit("WindowSize", "Math.min(wanted, useful)", "wanted"),
+        of("idle-window-remembers", Focus.ADMISSION_RULES, "an old overload limits new requests")
+            .edit("Window", "size = isStale ?", "size = false ?"),
+        of("second-phase-is-load", Focus.ADMISSION_RULES, "transactions shrink a distant window")
+            .edit("Windows", "Math.min(2, groupCount)", "1"),
+        of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
+            .edit(
+                "Windows", "return groups.get(group).windows", "return groups.getFirst().windows"),
+        of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
+            .edit("Windows", "get(kind.ordinal())", "get(0)"),
+        of("one-group-admits-all", Focus.ADMISSION_RULES, "a request starts at a full group")
+            .edit("AdmissionQueue", "if (window != turn &&", "if (i == 0 && window != turn &&"),
+        of("dead-group-comes-last", Focus.ADMISSION_RULES, "its crowd fills other windows")
+            .edit("AdmissionQueue", "ticket.places.length > 1 ? 0 : 1", "1"),
+        of("refused-keeps-places", Focus.ADMISSION_RULES, "a refused request keeps others out")
+            .edit("AdmissionQueue", "finish(ticket, /* isAnswered= */ false);", ""),
+        of("reads-await-writes", Focus.ADMISSION_RULES, "a stalled disk stops reads")
+            .edit("Window", "kind != Kind.READ", "true"),
+        of("silent-window-fills", Focus.ADMISSION_RULES, "a dead group's commands all start")
+            .edit("Window", "return probeUnits < PROBE_UNITS;", "return unitsInFlight() < size;"),
+        of("window-never-probes", Focus.ADMISSION_RULES, "nothing finds out that a group is back")
+            .edit("Window", "return probeUnits < PROBE_UNITS;", "return false;"),
+        of("ended-probe-keeps-place", Focus.ADMISSION_RULES, "an open breaker fails few requests")
+            .edit("Window", "(place.isProbe ? place.units : 0));", "0);"),
+        of("stuck-probes-never-age", Focus.ADMISSION_RULES, "stuck probes close a window")
+            .edit("Window", "probeUnits - PROBE_UNITS", "probeUnits"),
+        of("unknown-groups-are-live", Focus.DEAD_GROUP_CROWD, "a dead group's scripts all start")
+            .edit("Liveness", "|| lateGroups().isEmpty()", "|| true"),
+        of("stuck-requests-never-age", Focus.ADMISSION_RULES, "waits for locks keep others out")
+            .edit("Window", "if (ended > 0) {", "if (false) {"),
+        of("bulk-never-yields", Focus.BULK_LOAD, "small requests wait behind whole pipelines")
+            .edit("Windows", "Kind.BULK ? small : 0", "Kind.BULK ? 0 : 0")
+            .edit("AdmissionQueue", "if (!hasSmallRequests()) {", "if (true) {"),
+        of("bulk-yields-to-nobody", Focus.BULK_LOAD, "a bulk load stays slow when it is alone")
+            .edit(
+                "Windows", "(group.smallLoad.isEmpty() ? smallLoad : group.smallLoad).mean()", "2")
+            .edit("AdmissionQueue", "if (!hasSmallRequests()) {", "if (false) {"),
+        of("bulk-yields-to-slow-group", Focus.ADMISSION_RULES, "a slow group slows all bulk work")
+            .edit("Windows", "group.smallLoad.isEmpty() ?", "true ?"),
+        of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
+            .edit("Windows", "group.smallLoad.isEmpty() ?", "false ?"),
+        of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow late requests")
+            .edit("Window", "if (yields &&", "if (false &&"),
+        of("large-values-always-pause", Focus.ADMISSION_RULES, "large values wait at an idle group")
+            .edit("Window", "Math.min(place.units, kind.idleUnits) / size", "place.units / size")
+            .edit("Window", "if (yields &&", "if (true &&"),
+        of("pause-without-limit", Focus.ADMISSION_RULES, "large values starve")
+            .edit("Window", "Math.min(maxNanos, spreadNanos)", "spreadNanos"),
+        of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
+            .edit("AdmissionQueue", "Math.max(MIN_BATCH_UNITS, units)", "units"),
+        of("abandoned-start-on-arrival", Focus.ADMISSION_RULES, "departed clients bypass the line")
+            .edit(
+                "AdmissionQueue",
+                "Window full = ticket.presence() == Presence.GAVE_UP",
+                "Window full = false"),
         of("oldest-always-first", Focus.TRIPLED_LOAD, "requests start just before they time out")
             .edit("WaitingLine", "= takesNewest ?", "= false ?"),
         of("oldest-never-first", Focus.TRIPLED_LOAD, "patient clients starve")
@@ -29,12 +87,6 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "Math.max(silentNanos(ticket),",
                 "Math.max(now - ticket.queuedNanos,"),
-        of("slow-counts-as-stuck", Focus.ADMISSION_RULES, "a window opens although nothing ends")
-            .edit("Window", "!generationHasAnswer && unitsInFlight() > 0", "false"),
-        of("bulk-never-yields", Focus.BULK_LOAD, "small requests wait behind whole pipelines")
-            .edit("BulkLimit", "byGroup.getOrDefault(group, common).units", "Window.MAX_UNITS"),
-        of("bulk-yields-to-nobody", Focus.BULK_LOAD, "a bulk load stays slow when it is alone")
-            .edit("BulkLimit", "nowNanos - intervalStartNanos > ALONE_NANOS", "false"),
         of("lagging-leader-proposes", Focus.SLOW_LEADER, "commands commit after their deadline")
             .edit("Backpressure", "!lags() && !mostVotersLag()", "!mostVotersLag()"),
         of("lagging-followers-ignored", Focus.SLOW_FOLLOWERS, "the followers' backlog grows")
@@ -65,16 +117,8 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "Refusal.OVERLOADED); return true;",
                 "Refusal.OVERLOADED); return false;"),
-        of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
-            .edit("AdmissionQueue", ": groups.length();", ": 0;"),
-        of("group-sets-share-a-window", Focus.ADMISSION_RULES, "a dead group delays all pipelines")
-            .edit("AdmissionQueue", "-1 - numberOf(groups, now)", "-1"),
-        of("dead-sets-share-windows", Focus.ADMISSION_RULES, "a dead group delays rare sets")
-            .edit("AdmissionQueue", "return quiet.isEmpty()", "return true"),
         of("scripts-keep-competing", Focus.UNDECLARED_KEY, "a herd of scripts retries forever")
             .edit("JobBatch", "return joinLanesOf(names);", "return false;"),
-        of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
-            .edit("AdmissionQueue", "+ demand.kind().ordinal()", ""),
         of(
                 "hopeless-request-starts",
                 Focus.ADMISSION_RULES,
@@ -92,23 +136,6 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "Math.max(silentNanos(ticket),",
                 "Math.max(ticket.deadlineNanos == QueuedTicket.NO_DEADLINE ? silentNanos(ticket) : 0,"),
-        of("bulk-yields-to-slow-group", Focus.ADMISSION_RULES, "a slow group slows all bulk work")
-            .edit("BulkLimit", "own.onTimeIntervals == ON_TIME_INTERVALS", "false"),
-        of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
-            .edit("BulkLimit", "own.requests > 0 ?", "true ?"),
-        of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow very late requests")
-            .edit("AdmissionQueue", "now + pauseNanos(ticket.demand)", "now"),
-        of("large-reads-never-pause", Focus.ADMISSION_RULES, "one reader takes a group's time")
-            .edit("AdmissionQueue", "|| bulk.units() >= MIN_PAUSED_READ_UNITS", ""),
-        of("bulk-reads-pause", Focus.ADMISSION_RULES, "a long range takes minutes")
-            .edit("AdmissionQueue", "bulk.writes() ||", "true ||"),
-        of("bulk-pauses-when-late", Focus.ADMISSION_RULES, "bulk work crawls beside any load")
-            .edit("BulkLimit", "delayNanos > VERY_LATE_NANOS", "isLate"),
-        of("bulk-pauses-for-slow-group", Focus.ADMISSION_RULES, "a slow group pauses the others")
-            .edit(
-                "BulkLimit",
-                "own.veryLateNanos = nowNanos;",
-                "own.veryLateNanos = nowNanos; common.veryLateNanos = nowNanos;"),
         of("paused-bulk-starves", Focus.ADMISSION_RULES, "patient clients reach the longest wait")
             .edit("AdmissionQueue", ">= maxWaitNanos / PAUSED_WAIT_DIVISOR", ">= Long.MAX_VALUE"),
         of("pauses-ignore-deadlines", Focus.ADMISSION_RULES, "pauses make requests fail")
@@ -116,8 +143,6 @@ final class OverloadMutants {
                 "AdmissionQueue",
                 "Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos)",
                 "MAX_WAIT_NANOS"),
-        of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
-            .edit("AdmissionQueue", "BulkLimit.MIN_BATCH_UNITS,", "0,"),
         of("large-job-unprobed", Focus.LARGE_JOB_QUEUE, "a dead group delays all large jobs")
             .edit("LargeJobQueue", "probeAndEnqueue(new QueuedJob(", "enqueue(new QueuedJob("),
         of("large-jobs-probed-once", Focus.LARGE_JOB_QUEUE, "the waiting jobs' timeouts add up")
@@ -151,21 +176,10 @@ final class OverloadMutants {
                 "AdmissionQueue", "&& liveness.worstOf(ticket.demand.groups()) != State.LIVE", ""),
         of("abandoned-not-paced", Focus.ADMISSION_RULES, "departed clients fill the window")
             .edit("AdmissionQueue", "i < ABANDONED_PER_SWEEP", "i < 1_000"),
-        of("abandoned-start-on-arrival", Focus.ADMISSION_RULES, "departed clients bypass the line")
-            .edit("AdmissionQueue", "ticket.presence() != Presence.GAVE_UP &&", ""),
         of("distance-counts-as-load", Focus.ADMISSION_RULES, "a distant group gets a small window")
             .edit("Window", "Math.max(baseNanos, wanRttNanos)", "baseNanos"),
         of("slow-disk-counts-as-load", Focus.ADMISSION_RULES, "a slow disk gets a small window")
             .edit("Window", "Math.max(baseNanos, wanRttNanos)", "wanRttNanos"),
-        of("window-never-grows", Focus.ADMISSION_RULES, "a fast group stays underused")
-            .edit(
-                "Window", "Math.round(limit * factor)", "Math.round(limit * Math.min(1, factor))"),
-        of("unused-window-grows", Focus.ADMISSION_RULES, "the next burst meets no limit")
-            .edit("Window", "if (wasFull) {", "if (true) {"),
-        of("window-never-probes", Focus.ADMISSION_RULES, "stuck requests close a window for good")
-            .edit("Window", "probeUnits += PROBE_UNITS;", ""),
-        of("stuck-requests-never-age", Focus.ADMISSION_RULES, "waits for locks keep others out")
-            .edit("Window", "previousUnits = currentUnits;", "previousUnits += currentUnits;"),
         of("least-latency-never-ages", Focus.ADMISSION_RULES, "a slower disk looks busy for good")
             .edit("Window", "baseNanos + baseNanos / 512 + 1", "baseNanos"),
         of("closed-get-no-turn", Focus.ADMISSION_RULES, "a program that closes starves")
@@ -178,12 +192,6 @@ final class OverloadMutants {
             .edit("WaitingLine", "abandoned.size() > MAX_ABANDONED", "false"),
         of("abandoned-never-expire", Focus.ADMISSION_RULES, "an old write overwrites newer ones")
             .edit("WaitingLine", ">= ABANDONED_NANOS", ">= Long.MAX_VALUE"),
-        of("silent-window-fills", Focus.ADMISSION_RULES, "a dead group's commands all start")
-            .edit("Window", "probeUnits > 0 && newestUnits >= PROBE_UNITS", "false"),
-        of("ended-probe-keeps-place", Focus.ADMISSION_RULES, "an open breaker fails few requests")
-            .edit("Window", "newestUnits -= newestUnitsOf(ticket);", ""),
-        of("answer-keeps-probing", Focus.ADMISSION_RULES, "a group that is back stays underused")
-            .edit("Window", "generationHasAnswer || !hasProbedEnough", "!hasProbedEnough"),
         of("errors-without-limit", Focus.ADMISSION_RULES, "retries at a dead group fill the loop")
             .edit("AdmissionQueue", "lastErrorNanos = now + delayNanos;", ""),
         of("error-delay-without-bound", Focus.ADMISSION_RULES, "delayed errors fill the memory")
@@ -240,6 +248,6 @@ final class OverloadMutants {
         of("bytes-cost-nothing", Focus.ADMISSION_RULES, "large values fill the heaps")
             .edit("Demand", "bytes / UNIT_BYTES", "0"),
         of("large-values-are-small", Focus.ADMISSION_RULES, "small writes wait behind large ones")
-            .edit("Demand", "|| bytes > MAX_SMALL_BYTES * (long) commands", ""));
+            .edit("Demand", "|| commandBytes > MAX_SMALL_BYTES", ""));
   }
 }

@@ -122,7 +122,9 @@ public final class OverloadRuns {
     List<Call> crowd = openLoop(1_000, 3 * SECOND, _ -> {});
     cluster.runFor(3 * SECOND);
     int waiting = port.admission.backlog().requests();
-    require(waiting >= 2_000, "only " + waiting + " commands wait at no cost in the queue");
+    require(
+        waiting >= 2_000,
+        "only %d of '%s' wait at no cost in the queue".formatted(waiting, command));
 
     List<Call> burst = openLoop(20_000, SECOND / 10, _ -> {});
     long endedTogether = mostBatchesEndedAtOnce(8 * SECOND);

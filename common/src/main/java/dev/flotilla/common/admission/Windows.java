@@ -1,0 +1,84 @@
+package dev.flotilla.common.admission;
+
+import dev.flotilla.common.admission.Demand.Kind;
+import dev.flotilla.common.admission.WindowSize.Load;
+import dev.flotilla.common.liveness.Liveness;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * The {@linkplain Window windows} of all groups, and the priority of small requests: a group's bulk
+ * window also shrinks while its small requests are late. Groups share nodes and balancers, so one
+ * that has no small requests follows those of all groups. Guarded by the {@link AdmissionQueue}.
+ */
+final class Windows {
+  /** The mean delay that bulk work may cause for small requests. */
+  static final long YIELD_DELAY_NANOS = 4_000_000L;
+
+  /** One group's windows, in the order of their kinds, and the load of its small requests. */
+  private record Group(List<Window> windows, Load smallLoad) {}
+
+  private final Liveness liveness;
+  private final List<Group> groups = new ArrayList<>();
+  private final Load smallLoad = new Load();
+  private long intervalStartNanos;
+
+  /** The start of the last whole interval that had small requests. */
+  private long lastSmallNanos;
+
+  Windows(Liveness liveness) {
+    this.liveness = liveness;
+    this.intervalStartNanos = liveness.nanoTime();
+    this.lastSmallNanos = intervalStartNanos - Window.IDLE_NANOS;
+  }
+
+  Window of(int group, Kind kind) {
+    while (groups.size() <= group) {
+      int id = groups.size();
+      List<Window> windows =
+          Stream.of(Kind.values())
+              .map(each -> new Window(each, id, liveness, intervalStartNanos))
+              .toList();
+      groups.add(new Group(windows, new Load()));
+    }
+    return groups.get(group).windows.get(kind.ordinal());
+  }
+
+  void forEach(Consumer<Window> action) {
+    for (int group = 0; group < groups.size(); group++) {
+      groups.get(group).windows.forEach(action);
+    }
+  }
+
+  /** Records the latency of a request to so many groups, which has had a place in the window. */
+  void recordLatency(Window window, long latencyNanos, int groupCount, long wanRttNanos) {
+    // Several groups need a commit of two phases.
+    int rounds = Math.min(2, groupCount);
+    long unloadedNanos = window.recordLatency(latencyNanos, rounds, wanRttNanos);
+    if (window.kind != Kind.BULK) {
+      groups.get(window.group).smallLoad.add(latencyNanos, unloadedNanos + YIELD_DELAY_NANOS);
+      smallLoad.add(latencyNanos, unloadedNanos + YIELD_DELAY_NANOS);
+    }
+  }
+
+  boolean hasSmallRequests(long nowNanos) {
+    return nowNanos - lastSmallNanos < Window.IDLE_NANOS;
+  }
+
+  /** Adjusts the sizes of all windows if an interval has passed. */
+  void adjustIfDue(long nowNanos) {
+    if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS) {
+      return;
+    }
+    for (Group group : groups) {
+      double small = (group.smallLoad.isEmpty() ? smallLoad : group.smallLoad).mean();
+      group.windows.forEach(each -> each.adjust(each.kind == Kind.BULK ? small : 0, nowNanos));
+      group.smallLoad.clear();
+    }
+    lastSmallNanos = smallLoad.isEmpty() ? lastSmallNanos : intervalStartNanos;
+    smallLoad.clear();
+    intervalStartNanos = nowNanos;
+  }
+}
