@@ -140,7 +140,7 @@ public final class AdmissionQueue {
     long rttNanos = wanRttNanos.getAsLong();
     synchronized (this) {
       if (isAnswered) {
-        recordAnswer(ticket, rttNanos, now);
+        windows.recordAnswer(ticket, rttNanos, now);
       }
       windows.adjustIfDue(now);
       leavePlaces(ticket, now);
@@ -226,20 +226,6 @@ public final class AdmissionQueue {
     return null;
   }
 
-  private void recordAnswer(Ticket ticket, long rttNanos, long now) {
-    for (Window.Place place : ticket.places) {
-      if (place != null) {
-        Window window = place.window();
-        windows.recordLatency(window, now - ticket.startedNanos, ticket.places.length, rttNanos);
-        if (!ticket.isOverdue) {
-          window.pauseAfter(place, ticket.startedNanos, now);
-        }
-        // A request can be answered without the router, as from a cache.
-        liveness.of(window.group).recordAnswerAt(now);
-      }
-    }
-  }
-
   private void leavePlaces(Ticket ticket, long now) {
     for (int i = 0; i < ticket.places.length; i++) {
       Window.Place place = ticket.places[i];
@@ -316,8 +302,6 @@ public final class AdmissionQueue {
       return;
     }
     Window full = takePlaces(ticket, window, now);
-    long maxWaitNanos = Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos);
-    ticket.isOverdue = now - ticket.queuedNanos >= maxWaitNanos / PAUSED_WAIT_DIVISOR;
     if (full == null) {
       start(ticket, now);
     } else if (ticket.presence() == Presence.GAVE_UP) {
@@ -330,6 +314,16 @@ public final class AdmissionQueue {
   private void start(QueuedTicket ticket, long now) {
     long spentNanos = spentNanos(ticket, now);
     callbacks.add(() -> ticket.start(spentNanos));
+  }
+
+  /** Looks after a waiting request, and returns whether it has been started or refused. */
+  private boolean endsWait(Window window, QueuedTicket ticket, long now) {
+    long maxWaitNanos = Math.min(MAX_WAIT_NANOS, ticket.deadlineNanos);
+    if (now - ticket.queuedNanos >= maxWaitNanos / PAUSED_WAIT_DIVISOR) {
+      ticket.isOverdue = true;
+      window.pauseEndNanos = now;
+    }
+    return refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(ticket, now);
   }
 
   /** Starts the request with the places that it has, which mostly are none. */
@@ -373,7 +367,7 @@ public final class AdmissionQueue {
       windows.forEach(window -> {
         window.line.sweep(
             now,
-            ticket -> refuseIfExpired(window, ticket, now) || startIfHoldingUpOthers(ticket, now),
+            ticket -> endsWait(window, ticket, now),
             ticket -> refuse(ticket, Refusal.OVERLOADED));
         startWaiting(window, now);
         startAbandoned(window, now);

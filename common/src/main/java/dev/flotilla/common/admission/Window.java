@@ -3,6 +3,7 @@ package dev.flotilla.common.admission;
 import dev.flotilla.common.admission.Demand.Kind;
 import dev.flotilla.common.admission.WindowSize.Load;
 import dev.flotilla.common.liveness.Liveness;
+import java.util.Arrays;
 
 /**
  * Limits one kind of work in flight to one group, to a size that {@link WindowSize} adjusts. The
@@ -23,6 +24,7 @@ final class Window {
   /** Pauses always leave a window this rate, so that bulk work ends under any load. */
   private static final int LEAST_UNITS_PER_SECOND = 2_000;
 
+  private static final long MAX_PAUSE_NANOS = 250_000_000L;
   private static final int PROBE_UNITS = 16;
   private static final long MAX_BASE_NANOS = 250_000_000L;
 
@@ -51,8 +53,14 @@ final class Window {
   private int previousUnits;
   private int probeUnits;
 
-  /** The least recent latency, which is due to disks and distance rather than to load. */
-  private long baseNanos = MAX_BASE_NANOS;
+  /** When one more probe may start, because the others may be stuck although the group is back. */
+  private long nextProbeNanos;
+
+  /**
+   * The least recent latency of requests to this group alone, and of those to several groups. It is
+   * due to disks and distance rather than to load.
+   */
+  private final long[] baseNanos = {MAX_BASE_NANOS, MAX_BASE_NANOS};
 
   private long usualNanos;
   private long intervalStartNanos;
@@ -90,7 +98,7 @@ final class Window {
   boolean hasRoom(long nowNanos) {
     if (!isLive(nowNanos)) {
       generationStartNanos = nowNanos;
-      return probeUnits < PROBE_UNITS;
+      return probeUnits < PROBE_UNITS || nowNanos - nextProbeNanos >= 0;
     }
     long generationNanos = Math.clamp(2 * usualNanos, INTERVAL_NANOS / 2, IDLE_NANOS);
     long ended = (nowNanos - generationStartNanos) / generationNanos;
@@ -106,7 +114,10 @@ final class Window {
   Place add(int units, long nowNanos) {
     Place place = new Place(this, units, generation, !isLive(nowNanos));
     currentUnits += units;
-    probeUnits += place.isProbe ? units : 0;
+    if (place.isProbe) {
+      probeUnits += units;
+      nextProbeNanos = nowNanos + units * INTERVAL_NANOS / PROBE_UNITS;
+    }
     mostUsedUnits = Math.max(mostUsedUnits, unitsInFlight());
     return place;
   }
@@ -118,28 +129,30 @@ final class Window {
   void pauseAfter(Place place, long startedNanos, long nowNanos) {
     if (yields && place.units > size) {
       double excess = Math.min(place.units, kind.idleUnits) / size;
-      long maxNanos = Math.min(IDLE_NANOS, place.units * 1_000_000_000L / LEAST_UNITS_PER_SECOND);
+      long maxNanos =
+          Math.min(MAX_PAUSE_NANOS, place.units * 1_000_000_000L / LEAST_UNITS_PER_SECOND);
       long spreadNanos = Math.round((nowNanos - startedNanos) * excess);
       pauseEndNanos = startedNanos + Math.min(maxNanos, spreadNanos);
     }
   }
 
   void remove(Place place) {
-    probeUnits = Math.max(0, probeUnits - (place.isProbe ? place.units : 0));
+    probeUnits -= place.isProbe ? place.units : 0;
     currentUnits -= place.generation == generation ? place.units : 0;
     previousUnits -= place.generation == generation - 1 ? place.units : 0;
   }
 
-  /**
-   * Records the latency of a request that took so many rounds of consensus, and returns what it
-   * would have taken without a queue, with a margin.
-   */
-  long recordLatency(long latencyNanos, int rounds, long wanRttNanos) {
-    baseNanos = Math.min(baseNanos, latencyNanos / rounds);
-    long unloadedNanos = 2L * rounds * Math.max(baseNanos, wanRttNanos);
+  /** Learns from a request to so many groups, and returns twice what it takes without a queue. */
+  long updateUnloadedNanos(long latencyNanos, int groupCount, long wanRttNanos) {
+    // Several groups need a commit of two phases.
+    int rounds = Math.min(2, groupCount);
+    baseNanos[rounds - 1] = Math.min(baseNanos[rounds - 1], latencyNanos);
+    return 2 * Math.max(baseNanos[rounds - 1], rounds * wanRttNanos);
+  }
+
+  void recordLatency(long latencyNanos, long unloadedNanos) {
     targetNanos = unloadedNanos + kind.targetDelayNanos;
     load.add(latencyNanos, targetNanos);
-    return unloadedNanos;
   }
 
   /**
@@ -148,8 +161,6 @@ final class Window {
    * @param otherLoad the load of the requests to which this window yields, or 0
    */
   void adjust(double otherLoad, long nowNanos) {
-    // A probe may be stuck although the group is back.
-    probeUnits = Math.max(0, probeUnits - PROBE_UNITS);
     long elapsedNanos = nowNanos - intervalStartNanos;
     if (elapsedNanos < usualNanos && otherLoad <= 1) {
       return;
@@ -164,7 +175,7 @@ final class Window {
     } else if (!load.isEmpty()) {
       usualNanos = Math.round(load.mean() * targetNanos);
       // The base rises slowly, because a leader may move away, or a disk may slow down.
-      baseNanos = Math.min(MAX_BASE_NANOS, baseNanos + baseNanos / 512 + 1);
+      Arrays.setAll(baseNanos, i -> Math.min(MAX_BASE_NANOS, baseNanos[i] * 513 / 512 + 1));
     }
     load.clear();
     mostUsedUnits = unitsInFlight();

@@ -52,15 +52,37 @@ final class Windows {
     }
   }
 
-  /** Records the latency of a request to so many groups, which has had a place in the window. */
-  void recordLatency(Window window, long latencyNanos, int groupCount, long wanRttNanos) {
-    // Several groups need a commit of two phases.
-    int rounds = Math.min(2, groupCount);
-    long unloadedNanos = window.recordLatency(latencyNanos, rounds, wanRttNanos);
-    if (window.kind != Kind.BULK) {
-      groups.get(window.group).smallLoad.add(latencyNanos, unloadedNanos + YIELD_DELAY_NANOS);
-      smallLoad.add(latencyNanos, unloadedNanos + YIELD_DELAY_NANOS);
+  /** Records the latency of a request in each window in which it has a place. */
+  void recordAnswer(Ticket ticket, long wanRttNanos, long nowNanos) {
+    long latencyNanos = nowNanos - ticket.startedNanos;
+    long slowestNanos = 0;
+    for (Window.Place place : ticket.places) {
+      slowestNanos = place == null ? slowestNanos : Math.max(slowestNanos, roundNanos(place));
     }
+    for (Window.Place place : ticket.places) {
+      if (place == null) {
+        continue;
+      }
+      Window window = place.window();
+      long unloadedNanos =
+          window.updateUnloadedNanos(latencyNanos, ticket.places.length, wanRttNanos);
+      // A slow group must not shrink the windows of the request's other groups.
+      long ownNanos = Math.max(0, latencyNanos - 2 * (slowestNanos - roundNanos(place)));
+      window.recordLatency(ownNanos, unloadedNanos);
+      if (window.kind != Kind.BULK) {
+        groups.get(window.group).smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
+        smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
+      }
+      if (!ticket.isOverdue) {
+        window.pauseAfter(place, ticket.startedNanos, nowNanos);
+      }
+      // A request can be answered without the router, as from a cache.
+      liveness.of(window.group).recordAnswerAt(nowNanos);
+    }
+  }
+
+  private long roundNanos(Window.Place place) {
+    return liveness.of(place.window().group).usualNanos(place.window().kind != Kind.READ);
   }
 
   boolean hasSmallRequests(long nowNanos) {

@@ -8,6 +8,7 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
@@ -20,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ArrivingWaiters {
   private final BatchContext context;
-  private final Map<ByteString, Set<Arrival>> byKey = new HashMap<>();
+  private final Map<ByteString, SequencedSet<Arrival>> byKey = new HashMap<>();
 
   /** One command's way into the wait queues. */
   public final class Arrival {
@@ -84,7 +85,11 @@ public final class ArrivingWaiters {
     }
     Set<CompletableFuture<?>> all = new LinkedHashSet<>();
     for (ByteString key : job.keys) {
-      byKey.getOrDefault(key, Set.of()).forEach(arrival -> all.add(arrival.await()));
+      // The probes of a key share a lane, so the last one ends last.
+      SequencedSet<Arrival> arrivals = byKey.get(key);
+      if (arrivals != null) {
+        all.add(arrivals.getLast().await());
+      }
     }
     if (prerequisite != null) {
       all.add(prerequisite);

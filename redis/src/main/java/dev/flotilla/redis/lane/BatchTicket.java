@@ -76,7 +76,8 @@ final class BatchTicket extends QueuedTicket {
     int keys = 0;
     long bytes = 0;
     boolean writes = false;
-    boolean isBulk = false;
+    // A small request does not lose its priority by sharing a batch with bulk work.
+    boolean isBulk = true;
     for (Job job : jobs) {
       for (Assignment key : job.assignments) {
         if (key.countOnceFor(batchToken)) {
@@ -87,7 +88,7 @@ final class BatchTicket extends QueuedTicket {
       }
       bytes += job.mayBlock() ? 0 : job.bytes;
       writes |= job.mayWrite();
-      isBulk |= job.isBulk();
+      isBulk &= job.isBulk();
     }
     return Demand.of(groups, isBulk, writes, keys, bytes);
   }

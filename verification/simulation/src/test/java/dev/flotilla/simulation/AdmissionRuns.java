@@ -46,6 +46,8 @@ public final class AdmissionRuns {
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::pausesEndLongBeforeADeadline,
           AdmissionRuns::aPauseHasALimit,
+          AdmissionRuns::aPauseEndsForAShortDeadline,
+          AdmissionRuns::aSlowGroupShrinksOnlyItsOwnWindow,
           AdmissionRuns::theLargestValuesDoNotPauseWhileNobodyIsLate,
           AdmissionRuns::anIdleWindowForgetsItsSize,
           AdmissionRuns::aRequestThatHoldsUpOthersStartsOnceItsGroupIsSilent,
@@ -281,6 +283,35 @@ public final class AdmissionRuns {
       answerAllAfter(40);
     }
     require(started.size() - 100 >= 60, "a pause has lasted for many latencies");
+  }
+
+  private void aPauseEndsForAShortDeadline() {
+    saturate(/* rounds= */ 1, /* latencyMillis= */ 1);
+    bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
+    Demand largest = Demand.ofKey(1, /* writes= */ true, 4 << 20);
+    fill(largest);
+    answerAllAfter(20);
+    Request hasty = new Request(largest, /* deadlineNanos= */ 150 * MILLI).submit();
+    require(!started.contains(hasty), "no pause follows a large value beside late requests");
+    pass(100);
+    require(started.contains(hasty), "a pause has used up a request's deadline");
+  }
+
+  private void aSlowGroupShrinksOnlyItsOwnWindow() {
+    int first = fill(writeTo(1, 2));
+    answerAllAfter(1);
+    for (int round = 0; round < 60; round++) {
+      GroupLiveness.Wait fast = queue.liveness().of(1).await(/* isWrite= */ true);
+      GroupLiveness.Wait slow = queue.liveness().of(2).await(/* isWrite= */ true);
+      new Request(writeTo(1, 2), QueuedTicket.NO_DEADLINE).submit();
+      pass(1);
+      fast.recordAnswer();
+      pass(99);
+      slow.recordAnswer();
+      answerAllAfter(100);
+    }
+    require(fill(writeTo(2)) < first, "a slow group's window has not shrunk");
+    require(fill(WRITE) >= first, "a slow group has shrunk another group's window");
   }
 
   private void theLargestValuesDoNotPauseWhileNobodyIsLate() {

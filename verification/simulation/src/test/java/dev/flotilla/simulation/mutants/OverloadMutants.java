@@ -21,7 +21,11 @@ final class OverloadMutants {
         of("idle-window-remembers", Focus.ADMISSION_RULES, "an old overload limits new requests")
             .edit("Window", "size = isStale ?", "size = false ?"),
         of("second-phase-is-load", Focus.ADMISSION_RULES, "transactions shrink a distant window")
-            .edit("Windows", "Math.min(2, groupCount)", "1"),
+            .edit("Window", "Math.min(2, groupCount)", "1"),
+        of("slow-group-shrinks-others", Focus.ADMISSION_RULES, "its transactions delay all groups")
+            .edit("Windows", "- 2 * (slowestNanos - roundNanos(place))", ""),
+        of("pause-outlasts-deadline", Focus.ADMISSION_RULES, "an idle group refuses a request")
+            .edit("AdmissionQueue", "window.pauseEndNanos = now;", ""),
         of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
             .edit(
                 "Windows", "return groups.get(group).windows", "return groups.getFirst().windows"),
@@ -36,13 +40,13 @@ final class OverloadMutants {
         of("reads-await-writes", Focus.ADMISSION_RULES, "a stalled disk stops reads")
             .edit("Window", "kind != Kind.READ", "true"),
         of("silent-window-fills", Focus.ADMISSION_RULES, "a dead group's commands all start")
-            .edit("Window", "return probeUnits < PROBE_UNITS;", "return unitsInFlight() < size;"),
+            .edit("Window", "probeUnits < PROBE_UNITS ||", "unitsInFlight() < size ||"),
         of("window-never-probes", Focus.ADMISSION_RULES, "nothing finds out that a group is back")
-            .edit("Window", "return probeUnits < PROBE_UNITS;", "return false;"),
+            .edit("Window", "return probeUnits < PROBE_UNITS ||", "return false &&"),
         of("ended-probe-keeps-place", Focus.ADMISSION_RULES, "an open breaker fails few requests")
-            .edit("Window", "(place.isProbe ? place.units : 0));", "0);"),
+            .edit("Window", "probeUnits -= place.isProbe ? place.units : 0;", ""),
         of("stuck-probes-never-age", Focus.ADMISSION_RULES, "stuck probes close a window")
-            .edit("Window", "probeUnits - PROBE_UNITS", "probeUnits"),
+            .edit("Window", "|| nowNanos - nextProbeNanos >= 0", ""),
         of("unknown-groups-are-live", Focus.DEAD_GROUP_CROWD, "a dead group's scripts all start")
             .edit("Liveness", "|| lateGroups().isEmpty()", "|| true"),
         of("stuck-requests-never-age", Focus.ADMISSION_RULES, "waits for locks keep others out")
@@ -177,11 +181,11 @@ final class OverloadMutants {
         of("abandoned-not-paced", Focus.ADMISSION_RULES, "departed clients fill the window")
             .edit("AdmissionQueue", "i < ABANDONED_PER_SWEEP", "i < 1_000"),
         of("distance-counts-as-load", Focus.ADMISSION_RULES, "a distant group gets a small window")
-            .edit("Window", "Math.max(baseNanos, wanRttNanos)", "baseNanos"),
+            .edit("Window", "rounds * wanRttNanos", "0"),
         of("slow-disk-counts-as-load", Focus.ADMISSION_RULES, "a slow disk gets a small window")
-            .edit("Window", "Math.max(baseNanos, wanRttNanos)", "wanRttNanos"),
+            .edit("Window", "2 * Math.max(baseNanos[rounds - 1],", "2 * Math.max(0,"),
         of("least-latency-never-ages", Focus.ADMISSION_RULES, "a slower disk looks busy for good")
-            .edit("Window", "baseNanos + baseNanos / 512 + 1", "baseNanos"),
+            .edit("Window", "* 513 / 512 + 1", ""),
         of("closed-get-no-turn", Focus.ADMISSION_RULES, "a program that closes starves")
             .edit("WaitingLine", "turns % TURNS_PER_CLOSED != 0", "true"),
         of("closed-get-every-turn", Focus.ADMISSION_RULES, "closed connections go before open ones")
