@@ -10,7 +10,6 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
-import dev.flotilla.common.level.Levels;
 import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.testing.RespSocket;
 import java.io.IOException;
@@ -237,7 +236,6 @@ final class RedisConnectionTest {
 
   @Test
   void watchedKeysAreCountedUntilTheyAreForgotten() throws IOException {
-    port.level = Levels.MINIMUM;
     RespSocket client = port.connect();
     for (int i = 0; i < 50; i++) {
       assertThat(client.call("WATCH " + i + "k".repeat(4_000))).isEqualTo("+OK");
@@ -476,13 +474,13 @@ final class RedisConnectionTest {
 
   @Test
   void aSubscriberHasAModeOfItsOwnUntilItResets() throws IOException {
-    port.level = Levels.MINIMUM;
     RespSocket client = port.connect().write("subscribe a b\r\nping\r\n");
     assertThat(List.of(client.read(), client.read(), client.read()))
         .containsExactly("*3 $9 subscribe $1 a :1", "*3 $9 subscribe $1 b :2", "*2 $4 pong $0 ");
     RespSocket other = port.connect();
     assertThat(other.call("CLIENT LIST TYPE pubsub")).contains("flags=P db=0 sub=2 psub=0");
     assertThat(other.call("INFO stats")).contains("pubsub_channels:2");
+    assertThat(other.call("PUBSUB CHANNELS")).isEqualTo("*2 $1 a $1 b");
     assertThat(client.call("HELLO 3")).startsWith("-ERR Can't execute 'hello'");
     assertThat(client.call("RESET")).isEqualTo("+RESET");
     assertThat(other.call("PUBSUB CHANNELS")).isEqualTo("*0");

@@ -19,12 +19,14 @@ import dev.flotilla.balancer.watch.KeyFeeds;
 import dev.flotilla.client.connection.GrpcConnections;
 import dev.flotilla.client.connection.NodeClient;
 import dev.flotilla.client.connection.ThreadTimer;
+import dev.flotilla.client.history.KeyWatch;
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.client.routing.WatchPosition;
 import dev.flotilla.client.routing.cache.CacheEvents;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.client.routing.request.KvAnswer;
@@ -33,17 +35,23 @@ import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.net.Network;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.tls.Credentials;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
+import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.KeyspaceCount;
+import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.mvcc.v1.Event;
 import dev.flotilla.redis.command.CommandTable;
+import dev.flotilla.redis.pubsub.StoredChannels;
+import dev.flotilla.redis.waiting.Watches;
 import dev.flotilla.testing.RespSocket;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
@@ -58,8 +66,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -101,9 +112,12 @@ final class TestRedisPort implements AutoCloseable {
 
   volatile boolean hasReachedCluster = true;
 
-  /** A subscription needs level 8 here, because this cluster reports no write to watches. */
   volatile int level = Levels.NEWEST;
 
+  private final Map<KeyWatch.Listener, KeyInterval> watches = new ConcurrentHashMap<>();
+  private final Map<ByteString, ByteString> subscriberCounts =
+      new ConcurrentSkipListMap<>(ByteString.unsignedLexicographicalComparator());
+  private final AtomicLong revisions = new AtomicLong();
   private final AtomicLong nanos = new AtomicLong();
   private Network network;
   private final Deque<AutoCloseable> open = new ArrayDeque<>();
@@ -140,6 +154,10 @@ final class TestRedisPort implements AutoCloseable {
             new KvAnswer.KeyCounts(1, 1, count.build(), 1, false));
       }
       requests.add(request);
+      if (request instanceof KvRequest.Scan scan) {
+        return CompletableFuture.completedFuture(
+            new KvAnswer.Keys(1, 1, counts(scan.range()), null));
+      }
       if (request instanceof KvRequest.Read read) {
         if (read.key().toStringUtf8().endsWith("/large")) {
           return CompletableFuture.completedFuture(
@@ -150,20 +168,55 @@ final class TestRedisPort implements AutoCloseable {
             : CompletableFuture.completedFuture(new KvAnswer.Absent(1, 1));
       }
       if (request instanceof KvRequest.Txn txn) {
-        CommandResult absent =
-            CommandResult.newBuilder().setStatus(Status.STATUS_NOT_FOUND).setClockMillis(1).build();
-        CommandResult found =
-            CommandResult.newBuilder().setStatus(Status.STATUS_OK).setValue(large).build();
         List<String> read =
             txn.ops().stream().map(op -> op.getRead().getKey().toStringUtf8()).toList();
         KvAnswer answer =
-            new KvAnswer.Committed(
-                1, 1, read.stream().map(key -> key.endsWith("/large") ? found : absent).toList());
+            new KvAnswer.Committed(1, 1, txn.ops().stream().map(this::apply).toList());
         return read.stream().anyMatch(key -> key.endsWith("/slow"))
             ? slow.thenApply(_ -> answer)
             : CompletableFuture.completedFuture(answer);
       }
       return CompletableFuture.completedFuture(new KvAnswer.Written(1, 1, 1, false));
+    }
+
+    /** Runs an operation of a transaction. Only the counts of subscribers are stored. */
+    private CommandResult apply(Command op) {
+      if (op.hasPut()) {
+        if (StoredChannels.isCount(op.getPut().getKey())) {
+          subscriberCounts.put(op.getPut().getKey(), op.getPut().getValue());
+        }
+        reportToWatches(op.getPut());
+      }
+      subscriberCounts.remove(op.getDelete().getKey());
+      ByteString key = op.getRead().getKey();
+      ByteString value = key.toStringUtf8().endsWith("/large") ? large : subscriberCounts.get(key);
+      CommandResult.Builder result = CommandResult.newBuilder();
+      return value == null
+          ? result.setStatus(Status.STATUS_NOT_FOUND).setClockMillis(1).setAbsentSince(1).build()
+          : result.setStatus(Status.STATUS_OK).setValue(value).build();
+    }
+
+    private List<KvAnswer.Key> counts(KeyInterval range) {
+      return subscriberCounts.entrySet().stream()
+          .filter(count -> range.contains(count.getKey()))
+          .map(count ->
+              new KvAnswer.Key(count.getKey(), 1, count.getValue().size(), 0, count.getValue()))
+          .toList();
+    }
+
+    /** A subscription takes effect when the balancer's watch sees the marker that it wrote. */
+    private void reportToWatches(Put put) {
+      Event.Builder event = Event.newBuilder();
+      event
+          .getKvBuilder()
+          .setKey(put.getKey())
+          .setValue(put.getValue())
+          .setVersion(revisions.incrementAndGet());
+      watches.forEach((listener, keys) -> {
+        if (keys.contains(put.getKey())) {
+          listener.onChanges(List.of(event.build()), new WatchPosition(new TreeMap<>()));
+        }
+      });
     }
 
     @Override
@@ -222,7 +275,7 @@ final class TestRedisPort implements AutoCloseable {
               trail,
               registry);
       RouterEnvironment environment = new RouterEnvironment(nanos::get, timer, new Random(1));
-      // This layout has no groups, so a watch starts immediately and never has an event.
+      // This layout has no groups, so a watch starts immediately.
       KeyFeeds feeds =
           new KeyFeeds(
               (_, _) -> new CompletableFuture<>(),
@@ -237,8 +290,12 @@ final class TestRedisPort implements AutoCloseable {
       gate.recorder().addListener(load);
       // No router is needed, because no group is queried without a quota.
       QuotaWatch quotas = new QuotaWatch(new RouterGroupCalls(null), environment);
-      host =
-          new RedisHost(cluster, feeds::watch, environment, gate, load, "test", quotas, membership);
+      Watches recorded =
+          (keys, from, filter, listener) -> {
+            watches.put(listener, keys);
+            return feeds.watch(keys, from, filter, listener);
+          };
+      host = new RedisHost(cluster, recorded, environment, gate, load, "test", quotas, membership);
       List<CacheLoop> loops = new ArrayList<>();
       for (int i = 0; i < eventLoops; i++) {
         EventLoop loop = network.nextLoop();
