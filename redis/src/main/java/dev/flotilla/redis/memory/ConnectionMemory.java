@@ -205,12 +205,8 @@ public final class ConnectionMemory {
         || overdraft.tryResize(Math.max(0, unreservedBytes() - BUFFER_BYTES), headroom)) {
       return true;
     }
-    if (retry.isHeld()) {
-      largeReplies.adjust(bytes); // it takes the place of the memory in which it was built
-      return true;
-    }
     droppedReplyBytes = bytes;
-    return largeReplies.overtaking(!isRetryable).tryAdd(bytes);
+    return largeReplies.overtaking(!isRetryable || retry.isHeld()).tryAdd(bytes);
   }
 
   /** Returns whether the reserve's holder or other requests have progressed since the last call. */
