@@ -7,6 +7,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.SequencedMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,6 +16,9 @@ import org.jspecify.annotations.Nullable;
  * Thread-safe.
  */
 public final class Reserve {
+  /** How long a client that sends nothing may keep others waiting for the reserve. */
+  public static final long MAX_IDLE_NANOS = TimeUnit.SECONDS.toNanos(30);
+
   /** The claims of each request. The first request has the reserve. Guarded by this. */
   private final SequencedMap<Object, List<Claim>> queue = new LinkedHashMap<>();
 

@@ -50,6 +50,9 @@ public final class AdmissionControl {
   /** The number of open connections on all ports. */
   final AtomicInteger connections = new AtomicInteger();
 
+  /** The {@link AdmissionLimits#UNMETERED_REQUESTS} in flight. */
+  final AtomicInteger unmetered = new AtomicInteger();
+
   // These counts are only shown, and limit nothing.
   public final AtomicInteger inFlight = new AtomicInteger();
   public final AtomicInteger waiting = new AtomicInteger();

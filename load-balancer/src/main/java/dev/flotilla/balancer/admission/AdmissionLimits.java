@@ -22,8 +22,11 @@ public record AdmissionLimits(
     MemoryPlan memory,
     Duration maxTimeout) {
 
-  /** A single caller may use 1 / CALLER_SHARE of the limits on connections. */
+  /** A single caller may use 1 / CALLER_SHARE of the limits on counts. */
   public static final int CALLER_SHARE = 4;
+
+  /** So many small requests live outside the pool, and are accepted however full that is. */
+  static final int UNMETERED_REQUESTS = 8_192;
 
   public AdmissionLimits {
     if (maxKeyBytes < 1 || maxValueBytes < 0) {

@@ -47,6 +47,15 @@ public final class LargeBody {
     return memory.tryResize(cost(bytes), MemoryPlan.HEADROOM_BYTES);
   }
 
+  boolean hasReserve() {
+    return claim.isHeld();
+  }
+
+  /** Returns whether this body has the {@link Reserve} while other requests wait for that. */
+  public boolean blocksOthers() {
+    return hasReserve() && permit.pool().reserve().requests() > 1;
+  }
+
   /** Returns whether further bodies like this one are about to wait for memory. */
   boolean isMemoryShort() {
     return memory.available() < MemoryPlan.HEADROOM_BYTES + shareBytes / 4;

@@ -51,9 +51,6 @@ public final class Permit implements AutoCloseable {
   /** The estimated heap of a status query with its response. */
   public static final int QUERY_BYTES = 512 << 10;
 
-  /** The estimated heap of a long-lived call, without its watches. */
-  private static final int LONG_LIVED_BYTES = 2 << 10;
-
   /** The operations that a batch may run together although memory is getting short. */
   private static final int MIN_CONCURRENT_CHILDREN = 64;
 
@@ -62,7 +59,7 @@ public final class Permit implements AutoCloseable {
   private final Caller caller;
   private final Holdings holdings = new Holdings();
 
-  /** The permit of the whole request, which is the batch's for a child. */
+  /** What stands for this permit in the reserve: itself, or its batch if that has the reserve. */
   private Permit root = this;
 
   // Opened at their first use, because most requests are small.
@@ -79,6 +76,10 @@ public final class Permit implements AutoCloseable {
   volatile @Nullable LargeBody largeBody;
   private volatile @Nullable Object context;
   private volatile boolean isLongLived;
+
+  /** Whether this is one of the {@link AdmissionLimits#UNMETERED_REQUESTS}. Written under this. */
+  private volatile boolean isUnmetered;
+
   private volatile boolean wasLastRefused;
 
   Permit(AdmissionControl admission, Caller caller) {
@@ -90,6 +91,35 @@ public final class Permit implements AutoCloseable {
 
   /** Admits an operation with a request of this size, or returns false for lack of memory. */
   public boolean tryStart(int requestBytes) {
+    return (requestBytes <= AdmissionControl.SMALL_BYTES && tryStartUnmetered())
+        || tryStartMetered(requestBytes);
+  }
+
+  private synchronized boolean tryStartUnmetered() {
+    int max = AdmissionLimits.UNMETERED_REQUESTS;
+    boolean fitsCaller =
+        caller.usage.unmetered.incrementAndGet() <= max / AdmissionLimits.CALLER_SHARE;
+    boolean fitsBalancer = admission.unmetered.incrementAndGet() <= max;
+    isUnmetered = true;
+    if (closed || !fitsCaller || !fitsBalancer) {
+      endUnmetered();
+      return false;
+    }
+    return hold(0, admission.inFlight);
+  }
+
+  /** Returns whether this request was unmetered. */
+  private synchronized boolean endUnmetered() {
+    boolean was = isUnmetered;
+    if (was) {
+      isUnmetered = false;
+      caller.usage.unmetered.decrementAndGet();
+      admission.unmetered.decrementAndGet();
+    }
+    return was;
+  }
+
+  private boolean tryStartMetered(int requestBytes) {
     long bytes = OPERATION_BYTES + Math.min(requestBytes, AdmissionControl.SMALL_BYTES);
     return caller.usage.operations.tryAdd(bytes, 0) && hold(bytes, admission.inFlight);
   }
@@ -98,11 +128,16 @@ public final class Permit implements AutoCloseable {
   public boolean tryCharge(int messageBytes) {
     long bytes = Math.min(messageBytes, AdmissionControl.SMALL_BYTES);
     return isLongLived
+        || isUnmetered
         || (caller.usage.operations.tryAdd(bytes, OPERATION_BYTES) && hold(bytes, null));
   }
 
   /** Adds what a request has received while it waits for the memory of its body. */
   public boolean tryHoldWaiting(long bytes) {
+    // A call of gRPC shows only now that it is not small.
+    if (endUnmetered() && !tryHoldWaiting(OPERATION_BYTES)) {
+      return false;
+    }
     return caller.usage.operations.tryAdd(bytes, 0) && hold(bytes, null);
   }
 
@@ -120,8 +155,8 @@ public final class Permit implements AutoCloseable {
    * Admits a long-lived call, such as a watch, or returns false. Its memory is that of watches, so
    * operations cannot keep it out. It must not keep the reserve from others.
    */
-  public boolean tryStartWaiting() {
-    if (admission.memory.reserve().isHeldBy(root) || !watchMemory().tryAdd(LONG_LIVED_BYTES)) {
+  public boolean tryStartWaiting(long heapBytes) {
+    if (admission.memory.reserve().isHeldBy(root) || !watchMemory().tryAdd(heapBytes)) {
       return false;
     }
     isLongLived = true;
@@ -149,6 +184,7 @@ public final class Permit implements AutoCloseable {
     long bytes;
     synchronized (this) {
       closed |= closes;
+      endUnmetered();
       bytes = meteredBytes;
       meteredBytes = 0;
       if (gauge != null) {
@@ -170,9 +206,11 @@ public final class Permit implements AutoCloseable {
    */
   public Permit sequentialChild() {
     Permit child = admission.newUncountedPermit(caller);
-    child.root = root;
+    LargeBody body = largeBody;
+    // If all children entered the reserve together, one batch could fill it.
+    child.root = body != null && body.hasReserve() ? root : child;
     child.context = context;
-    child.largeBody = largeBody;
+    child.largeBody = body;
     child.clientWait = clientWait;
     return child;
   }
@@ -182,7 +220,7 @@ public final class Permit implements AutoCloseable {
     Permit child = sequentialChild();
     child.holdings.onClose(() -> addChildren(-1));
     if ((addChildren(1) <= MIN_CONCURRENT_CHILDREN || admission.hasSpareWaitingMemory())
-        && child.tryStart(VALUE_BYTES)) {
+        && child.tryStartMetered(VALUE_BYTES)) {
       return child;
     }
     child.close();

@@ -1,10 +1,14 @@
 package dev.flotilla.balancer.admission;
 
 import dev.flotilla.memory.MemoryPool;
+import java.util.concurrent.atomic.AtomicInteger;
 
 /** Resource usage of one user, or of all anonymous callers from one address. */
 final class Usage {
   final String name;
+
+  /** This caller's {@link AdmissionLimits#UNMETERED_REQUESTS} in flight. */
+  final AtomicInteger unmetered = new AtomicInteger();
 
   final MemoryPool.Meter operations;
 

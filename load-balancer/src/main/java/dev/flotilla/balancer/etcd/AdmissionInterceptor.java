@@ -89,6 +89,9 @@ public final class AdmissionInterceptor implements ServerInterceptor {
           ElectionGrpc.getCampaignMethod().getFullMethodName(),
           ElectionGrpc.getObserveMethod().getFullMethodName());
 
+  /** The estimated heap of a long-lived call, without its watches. */
+  public static final int STREAM_BYTES = 2 << 10;
+
   private final AdmissionControl admission;
 
   public AdmissionInterceptor(AdmissionControl admission) {
@@ -161,7 +164,8 @@ public final class AdmissionInterceptor implements ServerInterceptor {
     boolean unknownToken = token != null && principal.isEmpty();
     StatusRuntimeException denial = accessError(caller, unknownToken, method);
     Permit permit = admission.newUncountedPermit(caller);
-    if (denial != null || !(isLongLived(method) ? permit.tryStartWaiting() : permit.tryStart(0))) {
+    if (denial != null
+        || !(isLongLived(method) ? permit.tryStartWaiting(STREAM_BYTES) : permit.tryStart(0))) {
       admission.disconnect(caller);
       throw denial == null ? TOO_MANY_REQUESTS.asRuntimeException() : denial;
     }

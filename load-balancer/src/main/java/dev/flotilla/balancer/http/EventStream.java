@@ -16,7 +16,9 @@ import java.util.function.Supplier;
 public final class EventStream {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
-  /** The estimated heap of a watch's part in one group. */
+  /** The estimated heap of a watch on sharded keys, and of its part in one group. */
+  private static final int WATCH_BYTES = 1 << 10;
+
   private static final int GROUP_WATCH_BYTES = 300;
 
   private record Key(String format, Object event) {}
@@ -33,8 +35,7 @@ public final class EventStream {
 
   /** Counts the request as a watch on so many groups. Fails with 429 if too many are open. */
   public void admitWatch(int groups) {
-    if (!permit.watchMemory().tryAdd((long) groups * GROUP_WATCH_BYTES)
-        || !permit.tryStartWaiting()) {
+    if (!permit.tryStartWaiting(WATCH_BYTES + (long) groups * GROUP_WATCH_BYTES)) {
       throw HttpProblem.overloaded("too many watches are open");
     }
   }

@@ -543,10 +543,11 @@ final class HttpConnection extends ChannelInboundHandlerAdapter {
         streamed == null
             ? deadlineNanos - now()
             : ClientTimeouts.remainingNanos(streamed, port.admission.memory(), now());
+    boolean stallsOthers = state == State.RECEIVING && request != null && request.stallsOthers();
     if (state == State.HANDLING) {
       scheduleCheck(GRACE_NANOS);
-    } else if (remainingNanos > 0) {
-      scheduleCheck(streamed == null ? remainingNanos : Math.min(remainingNanos, GRACE_NANOS));
+    } else if (remainingNanos > 0 && !stallsOthers) {
+      scheduleCheck(Math.min(remainingNanos, GRACE_NANOS));
     } else if (state == State.RECEIVING) {
       refuse(HttpProblem.refused(408, "TIMEOUT", "the request arrived too slowly"));
       scheduleCheck(GRACE_NANOS);

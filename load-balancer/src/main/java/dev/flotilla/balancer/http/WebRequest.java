@@ -6,6 +6,7 @@ import dev.flotilla.balancer.admission.LargeBody;
 import dev.flotilla.balancer.admission.Permit;
 import dev.flotilla.client.routing.TraceParent;
 import dev.flotilla.common.admission.Presence;
+import dev.flotilla.memory.Reserve;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http.HttpHeaderNames;
 import io.netty.handler.codec.http.HttpHeaderValues;
@@ -47,6 +48,7 @@ public final class WebRequest {
   private boolean hasWaited;
   private boolean isComplete;
   private long waitingSinceNanos;
+  private long lastReceivedNanos;
 
   WebRequest(
       HttpConnection connection, IncomingRequest incoming, RequestPolicy policy, Permit permit) {
@@ -246,6 +248,14 @@ public final class WebRequest {
     }
     chunk.readBytes(body, received, count);
     received = needed;
+    lastReceivedNanos = largeBody == null ? 0 : connection.now();
+  }
+
+  /** Returns whether the sender has stalled, and keeps other requests from the reserve. */
+  boolean stallsOthers() {
+    return largeBody != null
+        && connection.now() - lastReceivedNanos >= Reserve.MAX_IDLE_NANOS
+        && largeBody.blocksOthers();
   }
 
   /**

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.redis;
 
+import dev.flotilla.memory.Reserve;
 import dev.flotilla.redis.memory.ConnectionMemory;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -11,9 +12,6 @@ final class ConnectionTimeouts {
 
   /** The shorter timeout while unread replies take much memory, or delay the next command. */
   private static final long SHORT_UNREAD_NANOS = TimeUnit.SECONDS.toNanos(10);
-
-  /** How long an idle connection may keep other large requests waiting. */
-  private static final long IDLE_TURN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   private static final long LOGIN_NANOS = TimeUnit.SECONDS.toNanos(30);
 
@@ -64,7 +62,7 @@ final class ConnectionTimeouts {
     receivedAtLastCheck = reader.receivedBytes();
     if (memory.reportProgress(isActive, intake.awaitsCapacity())) {
       activeNanos = now;
-    } else if (now - activeNanos > IDLE_TURN_NANOS && memory.blocksLargeRequests()) {
+    } else if (now - activeNanos > Reserve.MAX_IDLE_NANOS && memory.blocksLargeRequests()) {
       return CloseReason.IDLE_WITH_LARGE_INPUT;
     }
     if (intake.waitsForTurn(now)) {

@@ -1,5 +1,6 @@
 package dev.flotilla.balancer.admission;
 
+import static dev.flotilla.balancer.etcd.AdmissionInterceptor.STREAM_BYTES;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -15,12 +16,15 @@ import dev.flotilla.client.routing.request.Writes;
 import dev.flotilla.common.operation.Conditions;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
+import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.mvcc.v1.Command;
 import dev.flotilla.proto.mvcc.v1.PutRequest;
 import dev.flotilla.proto.mvcc.v1.RequestOp;
 import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
+import io.netty.util.concurrent.ImmediateEventExecutor;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -106,10 +110,12 @@ final class PermitTest {
   void greedyCallersLeaveRoomForOthersAndForTheirOwnQueriesAndWatches() {
     assertThat(admitAll("greedy", permit -> permit.tryStart(100))).isGreaterThan(20_000);
     assertThat(admitAll("greedy", Permit::tryStartQuery)).isBetween(10L, 64L);
-    assertThat(admitAll("greedy", Permit::tryStartWaiting)).isGreaterThan(30_000);
+    assertThat(admitAll("greedy", permit -> permit.tryStartWaiting(STREAM_BYTES)))
+        .isGreaterThan(30_000);
 
     assertThat(admitAll("modest", permit -> permit.tryStart(100))).isGreaterThan(100);
-    assertThat(admitAll("modest", Permit::tryStartWaiting)).isGreaterThan(10_000);
+    assertThat(admitAll("modest", permit -> permit.tryStartWaiting(STREAM_BYTES)))
+        .isGreaterThan(10_000);
     assertThat(gate.memory().freeBytes(Account.OPERATIONS)).isPositive();
   }
 
@@ -121,11 +127,56 @@ final class PermitTest {
   }
 
   @Test
+  void theGuaranteedSmallRequestsAreAcceptedAlthoughMemoryIsFull() {
+    gate.memory().open(Account.OPERATIONS).resize(gate.memory().plan().poolBytes());
+    List<Permit> admitted = new ArrayList<>();
+    Predicate<Permit> read =
+        permit -> permit.tryStart(0) && permit.tryCharge(16 << 10) && admitted.add(permit);
+
+    for (int round = 0; round < 2; round++) {
+      assertThat(Stream.of("a", "b", "c", "d").map(caller -> admitAll(caller, read)))
+          .allMatch(count -> count >= 2_048 && count < 2_100);
+      assertThat(admitAll("e", read)).isLessThan(10);
+      admitted.forEach(Permit::close);
+    }
+  }
+
+  @Test
+  void theOperationsOfABatchHaveTheReserveOneAtATime() {
+    Permit batch = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(new LargeBody(batch, "exchange", MEGABYTE).tryReserve(MEGABYTE)).isTrue();
+    List<Permit> running = Stream.generate(batch::tryConcurrentChild).limit(100).toList();
+
+    List<CompletableFuture<Boolean>> granted =
+        running.stream().map(child -> child.reserve(MEGABYTE)).toList();
+
+    assertThat(gate.memory().usedBytes(Account.LARGE)).isEqualTo(Permit.COPIES * MEGABYTE);
+    for (int i = 0; i < running.size(); i++) {
+      assertThat(granted.get(i)).isCompletedWithValue(true);
+      running.get(i).close();
+    }
+  }
+
+  @Test
+  void anOperationDoesNotWaitForTheReserveThatItsOwnBatchHas() {
+    Permit batch = gate.tryAdmit(gate.connect("somebody"));
+    assertThat(
+            new LargeBody(batch, "batch", 14 * MEGABYTE)
+                .reserve(14 * MEGABYTE, 0, ImmediateEventExecutor.INSTANCE))
+        .isCompletedWithValue(true);
+    MemoryPool.Reservation others = batch.open(Account.REQUESTS);
+    others.resize(others.available());
+
+    assertThat(batch.sequentialChild().reserve(MEGABYTE)).isCompletedWithValue(true);
+  }
+
+  @Test
   void aCallThatBecomesLongLivedIsNoOperation() {
+    TestGates.takeUnmeteredRequests(gate);
     Permit watch = gate.tryAdmit(gate.connect("somebody"));
     assertThat(gate.memory().usedBytes(Account.OPERATIONS)).isPositive();
 
-    assertThat(watch.tryStartWaiting()).isTrue();
+    assertThat(watch.tryStartWaiting(STREAM_BYTES)).isTrue();
 
     assertThat(gate.memory().usedBytes(Account.OPERATIONS)).isZero();
     assertThat(List.of(gate.inFlight.get(), gate.waiting.get())).containsExactly(0, 1);
@@ -138,7 +189,7 @@ final class PermitTest {
     Permit watch = gate.tryAdmit(gate.connect("somebody"));
     assertThat(watch.newClaim(Account.LARGE).tryAcquire()).isTrue();
 
-    assertThat(watch.tryStartWaiting()).isFalse();
+    assertThat(watch.tryStartWaiting(STREAM_BYTES)).isFalse();
   }
 
   @Test

@@ -48,8 +48,14 @@ public final class TestGates {
         service, limits, queue, new AccessControl(access, null), audit, registry);
   }
 
+  /** Makes every further request cost memory. */
+  static void takeUnmeteredRequests(AdmissionControl gate) {
+    gate.unmetered.addAndGet(AdmissionLimits.UNMETERED_REQUESTS);
+  }
+
   /** Leaves no memory for operations beyond each caller's first. */
   public static void fillOperationMemory(AdmissionControl gate) {
+    takeUnmeteredRequests(gate);
     gate.memory().open(Account.OPERATIONS).resize(gate.memory().freeBytes(Account.OPERATIONS));
   }
 

@@ -16,6 +16,7 @@ import dev.flotilla.balancer.sizes.SizesApi;
 import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool.Reservation;
+import dev.flotilla.memory.Reserve;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.Socket;
@@ -132,6 +133,26 @@ final class MemoryWaitsTest {
     }
     assertThat(served).hasSameSizeAs(uploads);
     assertThat(gate.memoryBytes() + gate.memory().reserve().requests()).isZero();
+  }
+
+  @Test
+  void aSenderThatStallsLosesTheReserveOnceAnotherRequestNeedsIt() {
+    TestConnection upload = start("PUT /v1/kv/k", "Transfer-Encoding: chunked\r\n");
+    byte[] chunk = ("100000\r\n" + "x".repeat(MIB) + "\r\n").getBytes(US_ASCII);
+    upload.send(chunk);
+    fillMemory();
+    upload.send(chunk);
+    upload.pass(45);
+    Reserve.Claim other = gate.memory().reserve().newClaim(this, gate.memory().open(Account.LARGE));
+    assertThat(other.tryAcquire()).isFalse();
+    upload.send("1\r\nx\r\n".getBytes(US_ASCII));
+
+    upload.pass(29);
+    assertThat(upload.received()).isEmpty();
+    upload.pass(11);
+
+    assertThat(upload.received()).startsWith("HTTP/1.1 408");
+    assertThat(other.isHeld()).isTrue();
   }
 
   @Test

@@ -115,6 +115,13 @@ final class EventStreamTest {
     assertNothingIsHeld();
   }
 
+  @Test
+  void aWatchCostsWhatTheManualSays() {
+    reading();
+
+    assertThat(pool.usedBytes(Account.WATCHES)).isEqualTo(1_024 + 300);
+  }
+
   enum Leaving {
     CLOSE,
     RESET,

@@ -94,7 +94,7 @@ final class JsonGateway {
     boolean longLived =
         AdmissionInterceptor.isLongLived(method)
             && !method.equals(LeaseGrpc.getLeaseKeepAliveMethod());
-    if (longLived && !request.permit().tryStartWaiting()) {
+    if (longLived && !request.permit().tryStartWaiting(AdmissionInterceptor.STREAM_BYTES)) {
       return CompletableFuture.completedFuture(
           JsonErrors.response(AdmissionInterceptor.TOO_MANY_REQUESTS));
     }
