@@ -414,7 +414,7 @@ public final class AdmissionRuns {
     new Request(/* deadlineMillis= */ 10).submit();
     submit(10, Presence.WAITING);
     Request newest = new Request(TIMEOUT_MILLIS).submit();
-    pass(50);
+    pass(30);
     answer(2);
     require(started.contains(newest), "the oldest go first although deadlines pass");
   }
@@ -495,15 +495,11 @@ public final class AdmissionRuns {
   }
 
   private void stuckRequestsStopCountingWhileOthersAreAnswered() {
-    int size = fill(WRITE);
-    answer(1);
-    running.forEach(stuck -> stuck.waits.forEach(GroupLiveness.Wait::recordAnswer));
-    running.clear();
-    for (int i = 0; i < 40; i++) {
-      submit(1, Presence.WAITING);
-      answerAllAfter(10);
-    }
-    require(fill(WRITE) >= size, "stuck requests keep others out");
+    fill(HUGE_WRITE);
+    running.removeFirst().waits.forEach(GroupLiveness.Wait::recordAnswer);
+    require(fill(WRITE) == 0, "a request has stopped counting at once");
+    pass(100);
+    require(fill(WRITE) > 100, "stuck requests keep others out");
   }
 
   private static Demand writeTo(int... groups) {

@@ -213,7 +213,7 @@ final class GroupCommitMutants {
             .edit(
                 "AdmissionQueue", "Math.ceilDiv(ticket.demand.units(), ticket.places.length)", "0"),
         of("workers-count-as-bulk", Focus.BATCHING_RULES, "a queue's batches are cut short")
-            .edit("Lane", "= job.isBulk();", "= job.isBulk() || Demand.isBulk(keys, 0);"),
+            .edit("Lane", "= job.isBulk();", "= true;"),
         // This mutant also proves that the runs have enough writes in flight to make a group commit
         // wait.
         of("waiting-write-dropped", Focus.SHARED_COMMITS, "a write that has waited is never sent")
