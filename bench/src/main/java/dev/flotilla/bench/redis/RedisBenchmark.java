@@ -344,6 +344,7 @@ public final class RedisBenchmark extends Benchmark {
         case SET -> add(RedisRow.SET, commands.set(port, /* waitAof= */ false));
         case HTTP_SET ->
             add(RedisRow.HTTP_SET, commands.formPosts(cluster.address(), port, /* writes= */ true));
+        case SET_EX -> add(RedisRow.SET_EX, commands.setWithExpiry(port));
         case HSET -> add(RedisRow.HSET, commands.hset(port, /* waitAof= */ false));
         case MULTI -> add(RedisRow.MULTI, commands.multi(port, /* waitAof= */ false));
         case PIPELINE ->

@@ -39,7 +39,8 @@ enum RedisPart {
   STREAM_PENDING,
   GET_UNCACHED,
   GET_STALE,
-  BULLMQ_TWO;
+  BULLMQ_TWO,
+  SET_EX;
 
   /** Returns whether this workload runs without {@code --only}. */
   boolean isDefault() {
@@ -53,7 +54,7 @@ enum RedisPart {
       case GET -> List.of(HTTP_GET);
       case HTTP_GET -> List.of(GET);
       case BULLMQ_TWO -> List.of(BULLMQ);
-      case HTTP_SET, HSET, MULTI, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
+      case HTTP_SET, SET_EX, HSET, MULTI, PIPELINE, INCR, LPUSH, ZADD -> List.of(SET);
       case INCR_TWO -> List.of(SET, INCR);
       case LPUSH_TWO -> List.of(SET, LPUSH);
       case STREAM_PENDING -> List.of(STREAM);

@@ -13,6 +13,7 @@
  *       tenth of them.
  *   <li>{@code get-stale}: GET on the port that allows stale reads, with 64 connections and with
  *       one.
+ *   <li>{@code set-ex}: SET of 100,000 keys that expire after an hour.
  *   <li>{@code hset}: HSET of one field in 100,000 hashes.
  *   <li>{@code pipeline}: SET in pipelines of 16. Throughput counts commands, and latency is per
  *       pipeline.

@@ -7,6 +7,7 @@ package dev.flotilla.bench.report;
  */
 public enum RedisRow {
   SET(Experiment.REDIS_WRITES, "SET"),
+  SET_EX(Experiment.REDIS_WRITES, "SET with EX"),
   HTTP_SET(Experiment.REDIS_WRITES, "form posts"),
   HSET(Experiment.REDIS_WRITES, "HSET"),
   MULTI(Experiment.REDIS_WRITES, "MULTI of two keys"),
