@@ -98,24 +98,32 @@ final class RecoveryLine {
       case DELETE -> {
         // A bulk deletion sends unconditional deletes. Redis's DEL does not: its delete requires
         // the key to be unchanged since the balancer read it.
-        if (!command.getDelete().hasCondition()
-            && command.getDelete().getKey().startsWith(prefix)
-            && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
-          lineMillis = Math.min(lineMillis, position.timestampMillis);
+        if (!command.getDelete().hasCondition() && deletesChosenKey(command)) {
+          endBeforeDeletion(position);
         }
       }
       case PREPARE_FLUSH -> {
         addStep(command.getPrepareFlush().getAttempt(), position, Phase.PREPARE);
         int restored = Databases.overlapping(KeyInterval.ofPrefix(prefix));
-        if ((command.getPrepareFlush().getDatabases() & restored) != 0
-            && position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
-          lineMillis = Math.min(lineMillis, position.timestampMillis);
+        if ((command.getPrepareFlush().getDatabases() & restored) != 0) {
+          endBeforeDeletion(position);
         }
       }
-      case PREPARE -> addStep(command.getPrepare().getAttempt(), position, Phase.PREPARE);
-      // A large transaction locks its keys and stages its writes in several commands.
-      case LARGE_STEP -> addStep(command.getLargeStep().getAttempt(), position, Phase.PREPARE);
+      case PREPARE -> {
+        addStep(command.getPrepare().getAttempt(), position, Phase.PREPARE);
+        command.getPrepare().getPart().getOpsList().forEach(op -> inspect(op, position));
+      }
+      case LARGE_STEP -> {
+        // A large transaction locks its keys and stages its writes in several commands.
+        addStep(command.getLargeStep().getAttempt(), position, Phase.PREPARE);
+        // A flush within a MULTI or a script runs as one. Its deletes have conditions for the keys
+        // that it has read, so every delete counts.
+        if (command.getLargeStep().getOpsList().stream().anyMatch(this::deletesChosenKey)) {
+          endBeforeDeletion(position);
+        }
+      }
       case COMMIT -> {
+        command.getCommit().getPart().getOpsList().forEach(op -> inspect(op, position));
         // A commit that lists no locks had no prepare phase.
         if (command.getCommit().getLocksCount() > 0) {
           addStep(command.getCommit().getAttempt(), position, Phase.COMMIT);
@@ -137,6 +145,17 @@ final class RecoveryLine {
       moves
           .computeIfAbsent(move.getMoveId(), _ -> new ArrayList<>())
           .add(new Step(position, move.hasFreeze() ? Phase.PREPARE : Phase.COMMIT));
+    }
+  }
+
+  private boolean deletesChosenKey(Command op) {
+    return op.hasDelete() && op.getDelete().getKey().startsWith(prefix);
+  }
+
+  /** Moves the line back to a deletion that is within the clock tolerance. */
+  private void endBeforeDeletion(Position position) {
+    if (position.timestampMillis >= wantedMillis - CLOCK_TOLERANCE_MILLIS) {
+      lineMillis = Math.min(lineMillis, position.timestampMillis);
     }
   }
 

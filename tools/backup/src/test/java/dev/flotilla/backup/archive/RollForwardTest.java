@@ -14,6 +14,7 @@ import dev.flotilla.proto.kv.v1.Delete;
 import dev.flotilla.proto.kv.v1.Forget;
 import dev.flotilla.proto.kv.v1.Freeze;
 import dev.flotilla.proto.kv.v1.ImportPage;
+import dev.flotilla.proto.kv.v1.LargeStep;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import dev.flotilla.proto.kv.v1.Page;
 import dev.flotilla.proto.kv.v1.Prepare;
@@ -26,6 +27,8 @@ import java.time.Duration;
 import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /**
  * Each test writes between two consistent cuts, and counts the entries that rolling forward adds
@@ -110,6 +113,45 @@ final class RollForwardTest {
     write(2, 1_950, TICK);
     archive();
     assertThat(gainedBy(2_000)).containsExactly(1L, 0L);
+  }
+
+  /** The delete has a condition if the script read the key before it flushed. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aFlushInALargeTransactionIsLeftOutAlthoughAllGroupsClocksAreBehind(boolean wasRead)
+      throws IOException {
+    Command.Builder delete = delete("a/1");
+    if (wasRead) {
+      delete.getDeleteBuilder().getConditionBuilder().setChangeRevisionIs(1);
+    }
+    LargeStep.Builder prepare =
+        LargeStep.newBuilder().setKind(LargeStep.Kind.KIND_PREPARE).setAttempt(ATTEMPT);
+    Commit.Builder commit =
+        Commit.newBuilder().setAttempt(ATTEMPT).addLocks(SlotLock.getDefaultInstance());
+    write(1, 1_800, TICK);
+    write(1, 1_900, Command.newBuilder().setLargeStep(prepare.addOps(delete)));
+    write(2, 1_850, Command.newBuilder().setCommit(commit.setLarge(true)));
+    archive();
+
+    assertThat(gainedBy(2_000)).containsExactly(1L, 0L);
+    assertThat(gainedBy(2_000, "b/")).containsExactly(2L, 1L);
+    assertThat(gainedBy(2_901)).containsExactly(2L, 1L);
+  }
+
+  @Test
+  void aFlushInAnOrdinaryTransactionIsLeftOutAlthoughAllGroupsClocksAreBehind() throws IOException {
+    Command.Builder prepare = Command.newBuilder();
+    prepare.getPrepareBuilder().setAttempt(ATTEMPT).getPartBuilder().addOps(delete("a/1"));
+    Command.Builder commit = Command.newBuilder();
+    commit.getCommitBuilder().setAttempt(ATTEMPT).addLocks(SlotLock.getDefaultInstance());
+    commit.getCommitBuilder().getPartBuilder().addOps(delete("b/1"));
+    write(1, 1_800, prepare);
+    write(2, 1_900, commit);
+    archive();
+
+    assertThat(gainedBy(2_000, "a/")).containsExactly(0L, 0L);
+    assertThat(gainedBy(2_000, "b/")).containsExactly(1L, 0L);
+    assertThat(gainedBy(2_000, "c/")).containsExactly(1L, 1L);
   }
 
   @Test
