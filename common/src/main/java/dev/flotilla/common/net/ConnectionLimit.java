@@ -113,7 +113,7 @@ final class ConnectionLimit extends ChannelInboundHandlerAdapter {
     }
   }
 
-  /** Closes the connections whose peer's certificate has expired or is revoked. */
+  /** Closes the connections whose peer's certificate is no longer valid. */
   void closeInvalid(Credentials credentials) {
     connections.values().forEach(credentials::closeIfInvalid);
   }

@@ -162,8 +162,8 @@ public final class Network implements AutoCloseable {
 
   /**
    * Returns a view of this network that uses mutual TLS, or this network if the identity is null.
-   * Connections are closed soon after their certificate expires or is revoked. Close either the
-   * view or the original; the caller owns the credentials.
+   * Connections are closed soon after their certificate ceases to be valid. Close either the view
+   * or the original; the caller owns the credentials.
    */
   public Network with(@Nullable Credentials identity) {
     if (identity == null) {

@@ -7,13 +7,20 @@ import java.nio.file.Path;
 import java.security.GeneralSecurityException;
 import java.security.PrivateKey;
 import java.security.Signature;
+import java.security.cert.CertPathBuilder;
+import java.security.cert.CertStore;
+import java.security.cert.CollectionCertStoreParameters;
+import java.security.cert.PKIXBuilderParameters;
+import java.security.cert.TrustAnchor;
 import java.security.cert.X509CRL;
+import java.security.cert.X509CertSelector;
 import java.security.cert.X509Certificate;
 import java.util.Arrays;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Predicate;
+import java.util.stream.Collectors;
 
 /**
  * The loaded content of {@link CertificateFiles}, checked for consistency because the files are not
@@ -118,6 +125,24 @@ record CertificateSet(
   private static boolean hasSigned(X509Certificate authority, X509CRL list) {
     try {
       list.verify(authority.getPublicKey());
+      return true;
+    } catch (GeneralSecurityException e) {
+      return false;
+    }
+  }
+
+  /** Returns whether a certification path leads from a peer's certificate to an authority. */
+  boolean trusts(List<X509Certificate> peerChain) {
+    X509CertSelector target = new X509CertSelector();
+    target.setCertificate(peerChain.getFirst());
+    Set<TrustAnchor> anchors =
+        authorities.stream().map(each -> new TrustAnchor(each, null)).collect(Collectors.toSet());
+    try {
+      PKIXBuilderParameters parameters = new PKIXBuilderParameters(anchors, target);
+      parameters.setRevocationEnabled(false);
+      parameters.addCertStore(
+          CertStore.getInstance("Collection", new CollectionCertStoreParameters(peerChain)));
+      CertPathBuilder.getInstance("PKIX").build(parameters);
       return true;
     } catch (GeneralSecurityException e) {
       return false;

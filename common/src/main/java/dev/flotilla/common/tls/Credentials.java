@@ -49,8 +49,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The certificate, key and trusted authorities of a process, reloaded every two seconds. New
- * connections use the new certificates; open ones stay until their certificate expires or is
- * revoked. Invalid or inconsistent files, as during a rotation, can only withdraw trust.
+ * connections use the new certificates; open ones stay until their certificate expires, is revoked
+ * or loses its authority. Invalid or inconsistent files, as during a rotation, can only withdraw
+ * trust.
  */
 public final class Credentials implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(Credentials.class);
@@ -90,6 +91,10 @@ public final class Credentials implements AutoCloseable {
   /** The expiry time of the peer's certificate, cached as reading a session's chain is slow. */
   private static final AttributeKey<Instant> PEER_EXPIRES =
       AttributeKey.valueOf(Credentials.class, "peer-expires");
+
+  /** The authorities against which the peer's chain was last validated, which is slow. */
+  private static final AttributeKey<List<X509Certificate>> CHECKED_AUTHORITIES =
+      AttributeKey.valueOf(Credentials.class, "checked-authorities");
 
   private final CertificateFiles files;
   private final InstantSource clock;
@@ -233,7 +238,10 @@ public final class Credentials implements AutoCloseable {
     return CertificateIdentity.certificate(session).map(current::isRevoked).orElse(false);
   }
 
-  /** Closes the connection if the peer's certificate has expired or is revoked. */
+  /**
+   * Closes the connection if the peer's certificate has expired, is revoked or has lost its
+   * authority.
+   */
   public void closeIfInvalid(Channel connection) {
     SslHandler tls = connection.pipeline().get(SslHandler.class);
     ChannelHandlerContext first = connection.pipeline().firstContext();
@@ -245,26 +253,48 @@ public final class Credentials implements AutoCloseable {
     if (expires.get() == null) {
       expires.set(peerExpires(session));
     }
-    boolean expired = clock.instant().isAfter(expires.get());
-    if (expired || (!current.revoked().isEmpty() && isRevoked(session))) {
-      log.warn(
-          "event={}-connection-closed remote={}",
-          expired ? "expired" : "revoked",
-          connection.remoteAddress());
-      // Bypass the HTTP/2 handler, which would wait for its streams to end.
-      first.close();
+    if (clock.instant().isAfter(expires.get())) {
+      closeConnection(first, "expired");
+    } else if (!current.revoked().isEmpty() && isRevoked(session)) {
+      closeConnection(first, "revoked");
+    } else if (hasLostAuthority(connection, session)) {
+      closeConnection(first, "untrusted");
     }
+  }
+
+  private static void closeConnection(ChannelHandlerContext first, String reason) {
+    log.warn("event={}-connection-closed remote={}", reason, first.channel().remoteAddress());
+    // Bypass the HTTP/2 handler, which would wait for its streams to end.
+    first.close();
+  }
+
+  private boolean hasLostAuthority(Channel connection, SSLSession session) {
+    CertificateSet now = current;
+    Attribute<List<X509Certificate>> checked = connection.attr(CHECKED_AUTHORITIES);
+    if (now.authorities().equals(checked.get())) {
+      return false;
+    }
+    List<X509Certificate> chain = peerChain(session);
+    if (!chain.isEmpty() && !now.trusts(chain)) {
+      return true;
+    }
+    checked.set(now.authorities());
+    return false;
   }
 
   /** Returns the earliest expiry time in the peer's certificate chain. */
   private static Instant peerExpires(SSLSession session) {
+    return peerChain(session).stream()
+        .map(certificate -> certificate.getNotAfter().toInstant())
+        .min(Comparator.naturalOrder())
+        .orElse(Instant.MAX);
+  }
+
+  private static List<X509Certificate> peerChain(SSLSession session) {
     try {
-      return Arrays.stream(session.getPeerCertificates())
-          .map(certificate -> ((X509Certificate) certificate).getNotAfter().toInstant())
-          .min(Comparator.naturalOrder())
-          .orElse(Instant.MAX);
+      return Arrays.stream(session.getPeerCertificates()).map(X509Certificate.class::cast).toList();
     } catch (SSLPeerUnverifiedException e) {
-      return Instant.MAX; // The peer presented no certificate.
+      return List.of(); // The peer presented no certificate.
     }
   }
 
