@@ -7,7 +7,9 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.client.routing.request.RawAnswer;
 import dev.flotilla.client.routing.request.RawRequest;
+import dev.flotilla.common.task.BackgroundKind;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Implements {@link GroupCalls} with a router, whose connections must use the nodes' gRPC service
@@ -21,14 +23,16 @@ public final class RouterGroupCalls implements GroupCalls {
   }
 
   @Override
-  public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
-    return send(new RawRequest.Command(group, command), timeoutNanos);
+  public CompletableFuture<ByteString> command(
+      int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
+    return send(new RawRequest.Command(group, command, background), timeoutNanos);
   }
 
   @Override
-  public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+  public CompletableFuture<ByteString> query(
+      int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
     return send(
-        new RawRequest.Query(group, query, Consistency.LINEARIZABLE, /* large= */ true),
+        new RawRequest.Query(group, query, Consistency.LINEARIZABLE, /* large= */ true, background),
         timeoutNanos);
   }
 

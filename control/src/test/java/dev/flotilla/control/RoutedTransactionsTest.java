@@ -19,6 +19,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.kv.engine.InMemoryEngine;
@@ -40,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -108,7 +110,12 @@ class RoutedTransactionsTest {
   /** A command takes one to two milliseconds, and a query a fifth of that. */
   private final class Node implements NodeConnections, NodeConnections.NodeChannel {
     @Override
-    public void command(int group, ByteString body, int timeoutMillis, Consumer<Reply> onReply) {
+    public void command(
+        int group,
+        ByteString body,
+        @Nullable BackgroundKind background,
+        int timeoutMillis,
+        Consumer<Reply> onReply) {
       serve(1_000_000, () -> apply(groups.get(group - 1), body.toByteArray(), true), onReply);
     }
 
@@ -118,6 +125,7 @@ class RoutedTransactionsTest {
         ByteString body,
         ReadConsistency consistency,
         long minIndex,
+        @Nullable BackgroundKind background,
         int timeoutMillis,
         Consumer<Reply> onReply) {
       serve(200_000, () -> groups.get(group - 1).query(body.toByteArray(), time.millis()), onReply);

@@ -2,9 +2,7 @@ package dev.flotilla.kv;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.operation.ValueLimits;
-import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.intent.IntentResolution;
@@ -198,26 +196,8 @@ final class CommandExecutor {
     }
     flushes.resolve(resolve);
     ranges.resolve(resolve);
-    int before = records.intents().count();
+
     int done = IntentResolution.run(keyValues, records, resolve);
-    long keys = (long) before - records.intents().count();
-    // A large transaction needs many Resolves. Its coordinator, which alone sets maxRecords, sends
-    // one at a time, so that other clients run in between. The resolver of abandoned transactions
-    // would add its own, so the throttle delays it while the coordinator has more to send.
-    if (resolve.getMaxRecords() >= TxnLimits.HEAVY_STEP_RECORDS && done < resolve.getLocksCount()) {
-      state.resolveThrottle().recordCoordinatorStep(state.clockMillis());
-    }
-    // The throttle also delays Resolves so that watchers can keep up. Charge it for the messages
-    // that they may receive for the resolved keys.
-    if (keys > 0) {
-      long now = state.clockMillis();
-      state
-          .resolveThrottle()
-          .add(
-              keys * state.watches().watchMessagesPerDelete(KeyInterval.ALL, now),
-              state.slotTable().ownedCount(),
-              now);
-    }
     return done == resolve.getLocksCount()
         ? lockResult
         : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.Databases;
 import dev.flotilla.kv.record.FlushLock;
@@ -254,7 +255,7 @@ final class FlushSteps {
     if (!hasWork()) {
       return Optional.empty();
     }
-    // The index marks the step as background work, and distinguishes it from the previous one.
+    // The index distinguishes the step from the previous one.
     Tick.Builder tick =
         Tick.newBuilder()
             .setAfterIndex(state.applied().index())
@@ -263,7 +264,8 @@ final class FlushSteps {
     return Optional.of(
         new Wake(
             drainedAtMillis <= state.clockMillis() ? 0 : drainedAtMillis,
-            Command.newBuilder().setTick(tick).build().toByteArray()));
+            Command.newBuilder().setTick(tick).build().toByteArray(),
+            BackgroundKind.CLEANUP));
   }
 
   private boolean hasWork() {

@@ -46,10 +46,7 @@ final class KeyListing {
   private static final int MAX_READ_BYTES = 8 << 20;
 
   /** A page ends after skipping this many keys that do not contain the requested infix. */
-  private static final int MAX_SKIPPED_KEYS = 4_096;
-
-  /** The same limit while other requests may wait behind the page. A scan then takes longer. */
-  private static final int MAX_SKIPPED_KEYS_IF_BUSY = 1_024;
+  private static final int MAX_SKIPPED_KEYS = 1_024;
 
   /** An infix is cut to this length, which is selective enough and bounds the work per key. */
   private static final int MAX_INFIX_BYTES = 32;
@@ -73,21 +70,14 @@ final class KeyListing {
   /** The keys of expired records, including all in this page, or null if each must be read. */
   private @Nullable Set<ByteString> expired;
 
-  private int skipsLeft;
+  private int skipsLeft = MAX_SKIPPED_KEYS;
   private long nameBytes;
   private boolean truncated;
   private long pageBytes;
   private long readBytes;
   private ValueType lastType = ValueType.VALUE_TYPE_STRING;
 
-  KeyListing(
-      KvEngine engine,
-      KvState state,
-      RecordStore records,
-      Query query,
-      long nowMillis,
-      boolean isBusy) {
-    this.skipsLeft = isBusy ? MAX_SKIPPED_KEYS_IF_BUSY : MAX_SKIPPED_KEYS;
+  KeyListing(KvEngine engine, KvState state, RecordStore records, Query query, long nowMillis) {
     this.engine = engine;
     this.state = state;
     this.records = records;

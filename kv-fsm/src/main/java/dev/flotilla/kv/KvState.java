@@ -55,7 +55,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private final RecordSummaries summaries = new RecordSummaries(this);
   private final DueKeyIndex fieldExpiryIndex = new DueKeyIndex(this);
   private final RecentWatches watches = new RecentWatches();
-  private final ResolveThrottle resolveThrottle = new ResolveThrottle();
+
   private final ReservationTable reservations;
   private final NameSnapshots nameSnapshots = new NameSnapshots(this);
   private final DatabaseCounters databaseCounters;
@@ -65,7 +65,7 @@ final class KvState extends MovableState implements QuotaGroup {
   private OwnedSlots slotTable = OwnedSlots.NONE;
   private byte[] slotTableRecord = OwnedSlots.NONE.encode();
   private @Nullable RecordStore records;
-  private long requests;
+
   private final SlotSampler slotSampler = new SlotSampler();
 
   KvState(KvEngine engine, int historyBytes) {
@@ -312,10 +312,6 @@ final class KvState extends MovableState implements QuotaGroup {
     return nameSnapshots;
   }
 
-  ResolveThrottle resolveThrottle() {
-    return resolveThrottle;
-  }
-
   RecentWatches watches() {
     return watches;
   }
@@ -408,14 +404,8 @@ final class KvState extends MovableState implements QuotaGroup {
     return watchHistory.index();
   }
 
-  /** Counts a client request. Moves poll the count, and take smaller steps while it grows. */
-  void countRequest() {
-    requests++;
-  }
-
-  /** Counts a client request, and samples its slot in order to find the busiest one. */
+  /** Samples the slot of a client's request, in order to find the busiest one. */
   void countRequest(int slot) {
-    countRequest();
     slotSampler.count(slot);
   }
 
@@ -426,11 +416,6 @@ final class KvState extends MovableState implements QuotaGroup {
 
   SlotSampler slotSampler() {
     return slotSampler;
-  }
-
-  @Override
-  protected long requestCount() {
-    return requests + slotSampler.cachedReads();
   }
 
   /** Encodes the state that belongs to no key, for the state hash. */

@@ -36,7 +36,6 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The key-value state machine of one Raft group. Commands, queries and their results are the
@@ -72,9 +71,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   /** The result of a write to a key that an older optimistic transaction has reserved. */
   private static final byte[] KEY_RESERVED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
-
-  private static final byte[] TRY_LATER =
-      CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
 
   private static final byte[] TOO_MANY_LOCKS =
       CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build().toByteArray();
@@ -167,11 +163,6 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   @Override
-  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
-    return BackgroundSteps.kindOf(request, isCommand);
-  }
-
-  @Override
   public void prefetch(List<CommittedEntry> entries) {
     checkUsable();
     var _ = engine().prefetch(() -> LikelyReads.of(entries, state()));
@@ -189,6 +180,11 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     MoveQuery move = isRollCall ? null : Messages.parse(MoveQuery.parser(), query);
     if (move != null && move.hasSurvey()) {
       return moveQueries.prefetch(move);
+    }
+    if (!isRollCall
+        && Messages.parse(Query.parser(), query) instanceof Query read
+        && read.hasReadPin()) {
+      return state().pins().whenReadable(read.getReadPin());
     }
     return engine()
         .prefetch(() ->
@@ -270,15 +266,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean screensCommands() {
-    return !state().reservations().isEmpty()
-        || state().resolveThrottle().isActive()
-        || lockMemory.isFull();
+    return !state().reservations().isEmpty() || lockMemory.isFull();
   }
 
   /**
-   * Rejects a command before it is proposed if it writes a reserved key, if it would lock keys
-   * while the {@link LockMemory} is full, or if it would resolve (apply) a large transaction's
-   * writes faster than watchers can be sent the resulting events.
+   * Rejects a command before it is proposed if it writes a reserved key, or if it would lock keys
+   * while the {@link LockMemory} is full.
    */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
@@ -286,9 +279,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (step != null && step.hasPrepare() && lockMemory.isFull()) {
       return Optional.of(TOO_MANY_LOCKS);
     }
-    if (step != null && state().resolveThrottle().shouldDelay(step, groupMillis)) {
-      return Optional.of(TRY_LATER);
-    }
+
     return step != null && state().reservations().checkConflict(step, groupMillis)
         ? Optional.of(KEY_RESERVED)
         : Optional.empty();
@@ -392,11 +383,14 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
       return Optional.of(new Wake(0, initialAssignment()));
     }
     if (state().deferredExpiry().hasEntriesToReinsert()) {
-      return Optional.of(new Wake(0, tick(applied().index())));
+      return Optional.of(new Wake(0, tick(applied().index()), BackgroundKind.CLEANUP));
     }
     byte[] quotaScanStep = quotas.nextScanStep();
     if (quotaScanStep != null) {
-      return Optional.of(new Wake(0, mayPace() ? ENABLE_PACED_SWEEP : quotaScanStep));
+      return Optional.of(
+          mayPace()
+              ? new Wake(0, ENABLE_PACED_SWEEP)
+              : new Wake(0, quotaScanStep, BackgroundKind.CLEANUP));
     }
     long leaseEnd = records.ranges().firstLeaseEndMillis();
     Optional<Wake> expiryTick =
@@ -418,7 +412,7 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   }
 
   private Optional<Wake> wakeForSweep() {
-    Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick);
+    Optional<Wake> sweep = wakeForExpiry(KvStateMachine::tick, BackgroundKind.CLEANUP);
     boolean mayPace = mayPace();
     if (mayPace && records.parts().hasChanged()) {
       return Optional.of(new Wake(0, ENABLE_PACED_SWEEP)); // before a collection is deleted

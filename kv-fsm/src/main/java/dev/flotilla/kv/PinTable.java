@@ -11,7 +11,9 @@ import dev.flotilla.proto.kv.v1.ReadPin;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.fsm.NoSpaceException;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -96,6 +98,12 @@ final class PinTable {
       pins.put(pin.getId(), new Held(keys, state.clockMillis() + LEASE_MILLIS));
     }
     return snapshot != null;
+  }
+
+  /** Returns a future that completes once {@link #read} would not wait for the disk. */
+  CompletableFuture<?> whenReadable(ReadPin read) {
+    Held held = find(read.getId(), read.getPrefix());
+    return held == null ? engine.prefetch(List::of) : held.keys.snapshot.whenTaken();
   }
 
   QueryResult read(ReadPin read, long aheadMillis) {

@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class PinnedKeys {
   /** The limits on the work of one read, which delays the group's other requests. */
-  private static final int MAX_RECORDS = 2_048;
+  private static final int MAX_RECORDS = 512;
 
+  private static final int MAX_PARTS = 2_048;
   private static final int MAX_READ_BYTES = 4 << 20;
   private static final int MAX_PAGE_BYTES = 768 << 10;
 
@@ -81,7 +82,7 @@ final class PinnedKeys {
             : read.getKey().toByteArray();
     ByteString name =
         read.getKind() == ReadPin.Kind.KIND_KEY ? read.getKey() : KeyCodec.userKey(from);
-    if (!name.startsWith(prefix) || read.getSlot() < 0 || read.getPartsCount() > MAX_RECORDS) {
+    if (!name.startsWith(prefix) || read.getSlot() < 0 || read.getPartsCount() > MAX_PARTS) {
       return result.setStatus(Status.STATUS_INVALID).setMessage("the read is out of range").build();
     }
     switch (read.getKind()) {

@@ -40,12 +40,6 @@ final class QueryExecutor {
   private static final String OUTDATED_CLIENT_MESSAGE =
       "slots have moved between groups, which this client cannot follow; update the client jar";
 
-  /** How long a group counts as busy after two other requests have come within this time. */
-  private static final long BUSY_MILLIS = 200;
-
-  /** The same after a lone request, which may be old, or one of the cluster's own. */
-  private static final long BRIEFLY_BUSY_MILLIS = 25;
-
   private final KvEngine engine;
   private final KvState state;
   private final RecordStore records;
@@ -55,10 +49,6 @@ final class QueryExecutor {
 
   private final CountQueries counts;
   private final CommitTurnQueue turns = new CommitTurnQueue();
-
-  private long requestsAfterListing;
-  private long otherRequestMillis;
-  private long busyUntilMillis;
 
   QueryExecutor(
       KvEngine engine,
@@ -141,10 +131,10 @@ final class QueryExecutor {
 
   /** Lists a page of keys: slot by slot if the query names slots, and otherwise in key order. */
   private QueryResult list(Query query, QueryTime time) {
-    boolean isBusy = countListing(time.nowMillis());
+
     long nowMillis = time.expiryMillis();
     if (query.getList().getAsOf() != 0) {
-      return listSnapshot(query, nowMillis, isBusy);
+      return listSnapshot(query, nowMillis);
     }
     ByteString end = query.getList().getTo();
     KeyLock flush =
@@ -161,31 +151,18 @@ final class QueryExecutor {
     }
     return state.slotMigrations().hasEverMoved() && !query.getList().getFollowsMoves()
         ? invalid(nowMillis, OUTDATED_CLIENT_MESSAGE)
-        : new KeyListing(engine, state, records, query, nowMillis, isBusy).run();
+        : new KeyListing(engine, state, records, query, nowMillis).run();
   }
 
   /** Lists the names of an earlier instant, to which no present lock matters. */
-  private QueryResult listSnapshot(Query query, long nowMillis, boolean isBusy) {
+  private QueryResult listSnapshot(Query query, long nowMillis) {
     NameSnapshots.Snapshot snapshot = state.nameSnapshots().find(query.getList().getAsOf());
     if (snapshot == null) {
       return invalid(nowMillis, "the listing's snapshot has ended");
     }
     Query unlocked = query.toBuilder().setIgnoresLocks(true).build();
-    QueryResult page =
-        new KeyListing(engine, state, records, unlocked, snapshot.millis(), isBusy).run();
+    QueryResult page = new KeyListing(engine, state, records, unlocked, snapshot.millis()).run();
     return page.getStatus() == Status.STATUS_OK ? snapshot.undo(query.getList(), page) : page;
-  }
-
-  /** Counts a listing as a request, and returns whether others are likely to wait behind it. */
-  private boolean countListing(long nowMillis) {
-    if (state.requestCount() != requestsAfterListing) {
-      boolean isLone = nowMillis - otherRequestMillis >= BUSY_MILLIS;
-      busyUntilMillis = nowMillis + (isLone ? BRIEFLY_BUSY_MILLIS : BUSY_MILLIS);
-      otherRequestMillis = nowMillis;
-    }
-    state.countRequest();
-    requestsAfterListing = state.requestCount();
-    return nowMillis < busyUntilMillis;
   }
 
   private dev.flotilla.proto.mvcc.v1.QueryResult.Builder events(ReadEvents query, QueryTime time) {

@@ -25,7 +25,7 @@ import java.util.Set;
  * and only while no transaction's lock or write intent is about to change its keys.
  */
 final class SlotListing {
-  private static final int MAX_RECORDS = 2_048;
+  private static final int MAX_RECORDS = 512;
 
   /** Starting to read a slot costs about as much as reading this many records. */
   private static final int RECORDS_PER_SEEK = 4;

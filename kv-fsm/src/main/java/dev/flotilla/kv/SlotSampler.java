@@ -28,7 +28,6 @@ public final class SlotSampler {
   private int random = 1;
   private final short[] reservoir = new short[RESERVOIR_SIZE];
   private long samples;
-  private long cachedReads;
 
   void count(int slot) {
     if (--untilNextSample <= 0) {
@@ -47,7 +46,7 @@ public final class SlotSampler {
 
   /** Counts requests that a balancer has served from its cache, given a sample of their slots. */
   synchronized void countCachedReads(int requests, List<Integer> slots) {
-    cachedReads += requests;
+
     if (!slots.isEmpty()) {
       for (int left = (Math.min(requests, MAX_CACHED_READS) + nextRandom(PERIOD)) / PERIOD;
           left > 0;
@@ -55,11 +54,6 @@ public final class SlotSampler {
         addSample(Math.floorMod(slots.get(nextRandom(slots.size())), Slots.COUNT));
       }
     }
-  }
-
-  /** Returns the total number of requests passed to {@link #countCachedReads}. */
-  synchronized long cachedReads() {
-    return cachedReads;
   }
 
   private void addSample(int slot) {

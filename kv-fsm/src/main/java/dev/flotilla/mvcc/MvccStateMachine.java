@@ -1,11 +1,9 @@
 package dev.flotilla.mvcc;
 
-import com.google.protobuf.ByteString;
 import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.state.EngineStateMachine;
 import dev.flotilla.kv.state.ExpiryIndex;
-import dev.flotilla.kv.state.Messages;
 import dev.flotilla.kv.state.RecordKeys;
 import dev.flotilla.kv.state.SessionTable;
 import dev.flotilla.proto.mvcc.v1.Command;
@@ -16,7 +14,6 @@ import dev.flotilla.raft.fsm.CommittedEntry;
 import dev.flotilla.raft.fsm.QueryTime;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Optional;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The Raft state machine of an etcd-style MVCC store: ordered keys with history, transactions,
@@ -25,7 +22,6 @@ import org.jspecify.annotations.Nullable;
  * expiry and compaction by proposing the commands that {@link #wake} returns.
  */
 public final class MvccStateMachine extends EngineStateMachine<MvccState> {
-  private static final int MAX_TICK_BYTES = 16;
 
   /** The lowest area for which the storage engine must provide fast range scans. */
   public static final int SCANNED_PREFIX = MvccKeys.LEASE_KEY;
@@ -212,24 +208,10 @@ public final class MvccStateMachine extends EngineStateMachine<MvccState> {
     if (state.hasHistoryToRemove()
         || state.deferredDeletes().mayExist()
         || (state.awaitsTermStart() && !leases.isEmpty())) {
-      return Optional.of(new Wake(0, tick(applied().index())));
+      return Optional.of(new Wake(0, tick(applied().index()), BackgroundKind.HISTORY));
     }
-    return wakeForExpiry(MvccStateMachine::tick);
-  }
-
-  /**
-   * Returns {@link BackgroundKind#HISTORY} for a tick that continues a backlog. Every entry ends
-   * the leases that are due, so holding the tick back delays only leases that expire en masse.
-   */
-  @Override
-  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
-    Command command =
-        isCommand && request.size() <= MAX_TICK_BYTES
-            ? Messages.parse(Command.parser(), request.toByteArray())
-            : null;
-    return command != null && command.getTick().getAfterIndex() != 0
-        ? BackgroundKind.HISTORY
-        : null;
+    // Every entry ends the leases that are due, so pacing delays only those that expire en masse.
+    return wakeForExpiry(MvccStateMachine::tick, BackgroundKind.HISTORY);
   }
 
   private static Optional<Wake> configure(Settings settings) {

@@ -48,21 +48,9 @@ class ListingTest {
   }
 
   @Test
-  void aLoneRequestShortensPagesOnlyBriefly() {
+  void aPageExaminesABoundedNumberOfKeys() {
     putAll(IntStream.range(0, 5_000).mapToObj("%04d"::formatted), "v");
-    replica.tickAfter(1_000);
-    int shortPage = examinedKeys();
-    replica.tickAfter(50);
-    int longPage = examinedKeys();
-    assertThat(shortPage).isLessThan(longPage);
-
-    var _ = replica.get("other");
-    assertThat(examinedKeys()).isEqualTo(shortPage);
-    replica.tickAfter(150);
-    assertThat(examinedKeys()).isEqualTo(shortPage);
-
-    replica.tickAfter(50);
-    assertThat(examinedKeys()).isEqualTo(longPage);
+    assertThat(examinedKeys()).isEqualTo(1_024);
   }
 
   @Test

@@ -70,12 +70,12 @@ final class SlotListingTest {
   @Test
   void aLargeSlotContinuesOnTheNextPage() {
     replica.applyEntry(
-        IntStream.range(0, 3_000).mapToObj(i -> put("k{a}" + i, "v")).toArray(Command[]::new));
+        IntStream.range(0, 750).mapToObj(i -> put("k{a}" + i, "v")).toArray(Command[]::new));
     QueryResult first = list("", A, T);
     QueryResult second = list(first.getNextKey().substring(2).toStringUtf8(), A, T);
 
     assertThat(Stream.concat(names(first).stream(), names(second).stream()))
-        .hasSize(3_002)
+        .hasSize(752)
         .doesNotHaveDuplicates();
     assertThat(second.getNextKey().toByteArray()).containsExactly(0, 2);
   }

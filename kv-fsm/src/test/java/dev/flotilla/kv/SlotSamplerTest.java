@@ -48,7 +48,6 @@ final class SlotSamplerTest {
     sampler.countCachedReads(10_000, List.of(1, 2, 3, 4));
     SlotSampler.BusiestSlot busiest = after(20_000, i -> i % 5_000);
 
-    assertThat(sampler.cachedReads()).isEqualTo(40_000);
     assertThat(busiest.slot()).isEqualTo(7);
     assertThat(busiest.share()).isCloseTo(0.5, within(0.07));
     assertThat(busiest.requests()).isCloseTo(60_000, withinPercentage(3));

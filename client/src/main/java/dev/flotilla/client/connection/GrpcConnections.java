@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
 import dev.flotilla.common.net.Network;
 import dev.flotilla.common.net.NodeAddress;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
@@ -15,6 +16,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -168,7 +170,12 @@ public final class GrpcConnections implements NodeConnections {
     INSTANCE;
 
     @Override
-    public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+    public void command(
+        int group,
+        ByteString command,
+        @Nullable BackgroundKind background,
+        int timeoutMillis,
+        Consumer<Reply> onReply) {
       refuse(onReply);
     }
 
@@ -178,6 +185,7 @@ public final class GrpcConnections implements NodeConnections {
         ByteString query,
         ReadConsistency consistency,
         long minIndex,
+        @Nullable BackgroundKind background,
         int timeoutMillis,
         Consumer<Reply> onReply) {
       refuse(onReply);

@@ -10,6 +10,7 @@ import dev.flotilla.common.net.Backoff;
 import dev.flotilla.common.net.Network;
 import dev.flotilla.common.net.NodeAddress;
 import dev.flotilla.common.operation.TxnLimits;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
@@ -231,14 +232,19 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
   }
 
   @Override
-  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
-    submit(group, command, null, 0, timeoutMillis, onReply);
+  public void command(
+      int group,
+      ByteString command,
+      @Nullable BackgroundKind background,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
+    submit(group, command, null, 0, background, timeoutMillis, onReply);
   }
 
   /** Sends a command. The future completes on the event loop, never exceptionally. */
   public CompletableFuture<Reply> command(int group, ByteString command, int timeoutMillis) {
     CompletableFuture<Reply> future = new CompletableFuture<>();
-    command(group, command, timeoutMillis, future::complete);
+    command(group, command, null, timeoutMillis, future::complete);
     return future;
   }
 
@@ -249,16 +255,17 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       ByteString query,
       ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
-    submit(group, query, consistency, minIndex, timeoutMillis, onReply);
+    submit(group, query, consistency, minIndex, background, timeoutMillis, onReply);
   }
 
   /** Sends a query. The future completes on the event loop, never exceptionally. */
   public CompletableFuture<Reply> query(
       int group, ByteString query, ReadConsistency consistency, int timeoutMillis) {
     CompletableFuture<Reply> future = new CompletableFuture<>();
-    query(group, query, consistency, 0, timeoutMillis, future::complete);
+    query(group, query, consistency, 0, null, timeoutMillis, future::complete);
     return future;
   }
 
@@ -267,6 +274,7 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
       ByteString body,
       @Nullable ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     if (body.size() > options.maxRequestBytes) {
@@ -276,7 +284,8 @@ public final class NodeClient implements NodeChannel, AutoCloseable {
     }
     long deadline = System.nanoTime() + Math.max(1, timeoutMillis) * 1_000_000L;
     outstanding.incrementAndGet();
-    submitted.add(new PendingRequest(group, body, consistency, minIndex, deadline, onReply));
+    submitted.add(
+        new PendingRequest(group, body, consistency, minIndex, background, deadline, onReply));
     wake();
   }
 

@@ -1,6 +1,7 @@
 package dev.flotilla.client.connection;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -23,6 +24,7 @@ final class PendingRequest extends DeadlineWheel.Item {
   /** The log index that a replica must have applied before it serves a stale query. */
   private final long minIndex;
 
+  private final @Nullable BackgroundKind background;
   private final long deadlineNanos;
   private final Consumer<Reply> onReply;
   private long id;
@@ -33,12 +35,14 @@ final class PendingRequest extends DeadlineWheel.Item {
       ByteString body,
       @Nullable ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       long deadlineNanos,
       Consumer<Reply> onReply) {
     this.group = group;
     this.body = body;
     this.consistency = consistency;
     this.minIndex = minIndex;
+    this.background = background;
     this.deadlineNanos = deadlineNanos;
     this.onReply = onReply;
   }
@@ -69,6 +73,9 @@ final class PendingRequest extends DeadlineWheel.Item {
             .setId(newId)
             .setGroup(group)
             .setTimeoutMillis((int) Math.min(Integer.MAX_VALUE, leftMillis));
+    if (background != null) {
+      request.setBackground(background.label());
+    }
     return consistency == null
         ? request.setCommand(body).build()
         : request.setQuery(body).setConsistency(consistency).setMinIndex(minIndex).build();

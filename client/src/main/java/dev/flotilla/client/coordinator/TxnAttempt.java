@@ -246,7 +246,9 @@ final class TxnAttempt {
     boolean wasInDoubt = inDoubt;
     inDoubt = plan.writes(); // until the answer says otherwise
     return deadline
-        .send(StepRequest.of(command, plan.primarySlot(), plan.largeAnswer()))
+        .send(
+            StepRequest.of(command, plan.primarySlot(), plan.largeAnswer())
+                .withBackground(locks.isEmpty() ? plan.background : null))
         .thenCompose(answer -> {
           inDoubt = plan.writes() && (wasInDoubt || mayTakeEffect(answer));
           if (answer instanceof StepAnswer step) {

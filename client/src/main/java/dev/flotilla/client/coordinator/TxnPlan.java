@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Condition;
@@ -39,8 +40,11 @@ final class TxnPlan {
   private final Mode mode;
   private final @Nullable Claim reservation;
 
+  final @Nullable BackgroundKind background;
+
   /** The transaction must be valid and have at least one operation. */
   TxnPlan(KvRequest.Txn txn) {
+    background = txn.background();
     ops = txn.ops();
     slots = new int[ops.size()];
     for (int i = 0; i < slots.length; i++) {

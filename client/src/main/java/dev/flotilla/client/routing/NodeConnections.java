@@ -1,10 +1,12 @@
 package dev.flotilla.client.routing;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import java.util.Map;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /** The transport over which a client or balancer sends its requests: a channel to each node. */
 public interface NodeConnections extends AutoCloseable {
@@ -38,7 +40,13 @@ public interface NodeConnections extends AutoCloseable {
    * one.
    */
   interface NodeChannel {
-    void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply);
+    /** {@code background} is the kind of long work of which the request is a step, or null. */
+    void command(
+        int group,
+        ByteString command,
+        @Nullable BackgroundKind background,
+        int timeoutMillis,
+        Consumer<Reply> onReply);
 
     /** A replica serves a stale query only once it has applied the log up to {@code minIndex}. */
     void query(
@@ -46,6 +54,7 @@ public interface NodeConnections extends AutoCloseable {
         ByteString query,
         ReadConsistency consistency,
         long minIndex,
+        @Nullable BackgroundKind background,
         int timeoutMillis,
         Consumer<Reply> onReply);
 

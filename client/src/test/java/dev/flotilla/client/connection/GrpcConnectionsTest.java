@@ -68,7 +68,7 @@ final class GrpcConnectionsTest {
 
   private CompletableFuture<Reply> command(int node) {
     CompletableFuture<Reply> reply = new CompletableFuture<>();
-    connections.to(node).command(1, ByteString.EMPTY, 20_000, reply::complete);
+    connections.to(node).command(1, ByteString.EMPTY, null, 20_000, reply::complete);
     return reply;
   }
 
@@ -101,6 +101,7 @@ final class GrpcConnectionsTest {
             ByteString.EMPTY,
             ReadConsistency.READ_CONSISTENCY_LINEARIZABLE,
             0,
+            null,
             20_000,
             reply::complete);
         assertThat(reply.get(20, TimeUnit.SECONDS).getOutcome()).isEqualTo(Outcome.OUTCOME_APPLIED);

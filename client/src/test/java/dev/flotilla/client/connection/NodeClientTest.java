@@ -207,6 +207,7 @@ final class NodeClientTest {
       client.command(
           1,
           bytes("v" + i),
+          null,
           LONG_MILLIS,
           reply -> {
             answers.incrementAndGet();
@@ -290,6 +291,7 @@ final class NodeClientTest {
     client.command(
         1,
         bytes("a"),
+        null,
         50,
         reply -> {
           throw new AssertionError("as the test wants it");

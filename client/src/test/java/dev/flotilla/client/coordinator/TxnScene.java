@@ -26,6 +26,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -48,6 +49,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fixture with a router and three fake groups . The test supplies every response. Node n leads
@@ -154,7 +156,12 @@ abstract class TxnScene {
     }
 
     @Override
-    public void command(int group, ByteString body, int timeoutMillis, Consumer<Reply> onReply) {
+    public void command(
+        int group,
+        ByteString body,
+        @Nullable BackgroundKind background,
+        int timeoutMillis,
+        Consumer<Reply> onReply) {
       try {
         received.add(new Step(group, Command.parseFrom(body), Query.getDefaultInstance(), onReply));
       } catch (InvalidProtocolBufferException e) {
@@ -168,6 +175,7 @@ abstract class TxnScene {
         ByteString body,
         ReadConsistency consistency,
         long minIndex,
+        @Nullable BackgroundKind background,
         int timeoutMillis,
         Consumer<Reply> onReply) {
       try {

@@ -11,9 +11,6 @@ import dev.flotilla.proto.kv.v1.QuotaRule;
  * TTL). A quota is overfull when its usage reaches 1.5 times its limit.
  */
 public final class QuotaRules {
-  /** The keys in a step of eviction that yields to clients. A larger step is never held back. */
-  public static final int PACED_EVICTION_KEYS = 64;
-
   private QuotaRules() {}
 
   /** Returns the measure to which the quota's limit applies. */

@@ -1,64 +1,89 @@
 package dev.flotilla.common.task;
 
 import java.util.Locale;
+import org.jspecify.annotations.Nullable;
 
 /**
- * A kind of background work: work that a node does unasked or in bulk, in short steps that its
- * {@link NodeBudget} paces. Freezing slots and releasing locks are never background work, because
- * other clients wait for them.
+ * A kind of background work: long work in short steps, which a node's {@link NodeBudget} paces. The
+ * sender of a step names its kind. A step for which other clients wait, such as one that freezes
+ * slots or releases locks, names none.
+ *
+ * <p>Whatever takes long belongs in this table. Admission is the queue of a balancer.
+ *
+ * <table>
+ * <caption>What paces long work</caption>
+ * <tr><th>work <th>paced by
+ * <tr><td>expiry, the sweeps after DEL and FLUSHDB, counting a quota <td>{@link #CLEANUP}
+ * <tr><td>etcd's compaction and lease expiry <td>{@link #HISTORY}
+ * <tr><td>etcd's range deletes <td>{@link #HISTORY} for large values; the keys go in one entry
+ * <tr><td>expiry of hash fields <td>{@link #FIELD_EXPIRY}
+ * <tr><td>eviction, unless writers outpace it <td>{@link #EVICTION}
+ * <tr><td>slot migrations <td>{@link #MOVE}
+ * <tr><td>{@code flotilla du} <td>{@link #SIZE_SCAN}
+ * <tr><td>KEYS, and commands too large for one log entry <td>{@link #LARGE_COMMAND}
+ * <tr><td>exports <td>{@link #EXPORT}
+ * <tr><td>deletes by prefix, imports, undeletes <td>{@link #BULK_WRITE}, or admission if a Java
+ *     client or a tool sends their writes through a balancer
+ * <tr><td>snapshots and backups <td>{@link #FILE_COPY}
+ * <tr><td>{@code defrag} <td>RocksDB's rate limiter, which follows the share
+ * <tr><td>pipelines, live copies, etcd's ranges <td>admission
+ * <tr><td>SCAN, listings, and the history that a watch replays <td>their reader, who has one
+ *     bounded page in flight
+ * <tr><td>a follower's catch-up <td>Raft, which has one short step in flight
+ * <tr><td>{@code flotilla verify}, HashKV <td>nothing, because each write updates the hash
+ * <tr><td>restores and the verification of backups <td>nothing, because they use no serving node
+ * </table>
  */
 public enum BackgroundKind {
-  /** Removing expired keys and deleted collections, and counting a new quota. */
   CLEANUP(0, 0),
-  /** Removing an MVCC store's history and leases. Physical compactions and locks wait for it. */
+  /** Physical compactions and the waiters of a lease's locks wait for it. */
   HISTORY(0.5, 0),
-  /**
-   * Removing expired hash fields. A step only lists the hashes, and a balancer then writes them, so
-   * the step's cost is estimated.
-   */
+  /** A step only lists the hashes, and a balancer then writes them. */
   FIELD_EXPIRY(0, 5_000_000),
-  /**
-   * Evicting keys from a cache. Only the search for victims is held back, so that they are still
-   * unused when they are deleted. The cost of both is estimated.
-   */
+  /** A step only finds the victims, so that they are still unused when they are deleted. */
   EVICTION(0, 4_000_000),
-  /** Measuring, copying, verifying and deleting the slots of a move. */
-  MOVE(0, 0),
-  /** Adding up the sizes of keys. */
+  MOVE(0.25, 0),
   SIZE_SCAN(0, 0),
-  /** Locking and storing the writes of a large command, for which its client waits. */
   LARGE_COMMAND(0.25, 0),
-  /** Sending the files of snapshots and backups. */
-  FILE_COPY(0, 0);
+  EXPORT(0.2, 0),
+  BULK_WRITE(0.2, 0),
+  FILE_COPY(0.2, 0);
 
-  /** The least share of the time, whatever is configured. */
-  final double leastShare;
+  private static final BackgroundKind[] ALL = values();
 
+  /** The least share of the time, whatever is configured. Work that somebody awaits has one. */
+  final double floor;
+
+  /** The estimated cost of a step that causes work which the node cannot attribute to it. */
   final long leastStepNanos;
 
-  BackgroundKind(double leastShare, long leastStepNanos) {
-    this.leastShare = leastShare;
+  private final String label = name().toLowerCase(Locale.ROOT);
+
+  BackgroundKind(double floor, long leastStepNanos) {
+    this.floor = floor;
     this.leastStepNanos = leastStepNanos;
   }
 
-  /**
-   * Returns the share below which this kind never falls, given the configured one. Moves get up to
-   * a tenth more, because they read every record several times, and an operator waits for them.
-   */
-  double leastShareAbove(double floor) {
-    return this == MOVE ? floor + Math.min(floor, 0.1) : Math.max(floor, leastShare);
+  /** Returns the kind with this label, or null if this release has none. */
+  public static @Nullable BackgroundKind labelled(String label) {
+    for (int i = 0; i < ALL.length && !label.isEmpty(); i++) {
+      if (ALL[i].label.equals(label)) {
+        return ALL[i];
+      }
+    }
+    return null;
   }
 
   /** Returns whether the work makes room on a disk, and so is urgent when that is filling up. */
   public boolean freesSpace() {
     return switch (this) {
       case CLEANUP, HISTORY, FIELD_EXPIRY, EVICTION, MOVE -> true;
-      case SIZE_SCAN, LARGE_COMMAND, FILE_COPY -> false;
+      case SIZE_SCAN, LARGE_COMMAND, EXPORT, BULK_WRITE, FILE_COPY -> false;
     };
   }
 
-  /** Returns the name in metrics. */
+  /** Returns the name in requests and metrics. */
   public String label() {
-    return name().toLowerCase(Locale.ROOT);
+    return label;
   }
 }

@@ -9,12 +9,14 @@ import java.util.function.LongSupplier;
  * Schedules all {@linkplain BackgroundKind background work} of a node. Thread-safe.
  *
  * <p>The <i>share</i> is the fraction of the time that each kind of work may use. It follows
- * additive increase and multiplicative decrease: it halves after an interval in which clients
- * waited too long, and otherwise rises a little. The signal is the clients' queueing delay and not
- * their request rate, because slowed clients send less, which would give the background more time.
+ * additive increase and multiplicative decrease: it falls to a quarter after an interval in which
+ * clients waited too long, and otherwise rises a little. An interval without any request doubles
+ * it. The signal is the clients' queueing delay and not their request rate, because slowed clients
+ * send less, which would give the background more time. Work that begins beside clients rises from
+ * zero at the same rate, because its effect on them is not known yet.
  *
- * <p><i>Debt</i> is a number from 0 to 1 that says how urgent a kind's backlog has become. It
- * raises that kind's least share, so that its work ends under any load.
+ * <p>No kind gets less than its floor, so that its work ends under any load. <i>Debt</i> is a
+ * number from 0 to 1 that says how urgent a kind's backlog has become, and raises that floor.
  */
 public final class NodeBudget {
   public static final int DEFAULT_PERCENT = 10;
@@ -27,9 +29,9 @@ public final class NodeBudget {
   /** The longest wait of a step. It is well below the timeouts of those who send steps. */
   static final long MAX_WAIT_NANOS = 1_000_000_000L;
 
-  private static final double INCREASE_PER_INTERVAL = 0.02;
+  private static final double INCREASE_PER_INTERVAL = 0.01;
 
-  /** The share halves if one in this many requests was late. */
+  /** The share falls if one in this many requests was late. */
   private static final int REQUESTS_PER_LATE_ONE = 20;
 
   /** A single late request may be one of the cluster's own, which come about once a second. */
@@ -37,9 +39,6 @@ public final class NodeBudget {
 
   /** The share of a kind whose debt is 1. */
   private static final double FULL_DEBT_SHARE = 0.5;
-
-  /** A longer step was stalled, as by garbage collection, and says nothing about the next one. */
-  private static final long MAX_STEP_NANOS = 100_000_000L;
 
   /**
    * The assumed throughput that converts sent bytes to time. Most of their cost cannot be measured,
@@ -50,31 +49,20 @@ public final class NodeBudget {
   /** A kind that was held back for so long has a debt of 1. */
   private static final long FULL_DEBT_NANOS = 600_000_000_000L;
 
-  /** Limits the steps of other leaders that one reservation pays for, so that no leader starves. */
-  private static final int MAX_FOLLOWED_STEPS = 4;
-
-  /** A follower's step takes a core, but none of its group's clients are queued behind it. */
-  private static final double FOLLOWED_STEP_WEIGHT = 0.5;
-
-  /** The assumed cost of a step whose classes the JVM has yet to load and compile. */
-  private static final long COLD_STEP_NANOS = 40_000_000L;
-
   private static final class Work {
-    long nextStepNanos;
     long averageStepNanos;
     long waitedNanos;
     long startedNanos;
     double debt;
-    boolean isCold;
 
-    /** The steps of other leaders that the node has applied since its last reservation. */
-    int followedSteps;
+    /** Whether the node has applied another leader's step since its last reservation. */
+    boolean hasFollowed;
 
     /** The time for which steps were held back, less the time in which none was waiting. */
     long backlogNanos;
 
     /** The time at which the step that was reserved last may begin. */
-    long heldUntilNanos;
+    long lastStepNanos;
   }
 
   private final LongSupplier nanoTime;
@@ -92,9 +80,7 @@ public final class NodeBudget {
     this.intervalEndNanos = nanoTime.getAsLong() + INTERVAL_NANOS;
     for (BackgroundKind kind : BackgroundKind.values()) {
       Work work = new Work();
-      work.nextStepNanos = nanoTime.getAsLong();
-      work.startedNanos = work.nextStepNanos;
-      work.heldUntilNanos = work.nextStepNanos;
+      work.lastStepNanos = nanoTime.getAsLong() - MAX_WAIT_NANOS;
       works.put(kind, work);
     }
   }
@@ -102,14 +88,6 @@ public final class NodeBudget {
   /** Sets the least share. A value of 100 disables pacing. */
   public synchronized void setFloorPercent(int percent) {
     floor = Math.clamp(percent, 1, 100) / 100.0;
-  }
-
-  /**
-   * Makes the first cleanup wait as if a slow step had just run. The entry that causes the cleanup
-   * is the first to execute its code, and clients must recover from that before more steps follow.
-   */
-  public synchronized void expectColdCode() {
-    work(BackgroundKind.CLEANUP).isCold = true;
   }
 
   /** Records how long a client's request has waited in the node's queues. */
@@ -140,103 +118,91 @@ public final class NodeBudget {
     if (now - intervalEndNanos < 0) {
       return;
     }
-    long ended = 1 + (now - intervalEndNanos) / INTERVAL_NANOS;
-    intervalEndNanos += ended * INTERVAL_NANOS;
-    hasClients = ended == 1 && requests >= MIN_LATE_REQUESTS;
+    long emptyIntervals = (now - intervalEndNanos) / INTERVAL_NANOS;
+    intervalEndNanos += (1 + emptyIntervals) * INTERVAL_NANOS;
+    hasClients = emptyIntervals == 0 && requests >= MIN_LATE_REQUESTS;
     boolean wereLate =
         lateRequests >= MIN_LATE_REQUESTS && lateRequests * REQUESTS_PER_LATE_ONE >= requests;
     if (wereLate || longestDelayNanos > INTERVAL_NANOS) {
       // A request reports its delay only at the end, so it also counts for the intervals before.
-      share = Math.max(floor, Math.scalb(share, (int) (-1 - longestDelayNanos / INTERVAL_NANOS)));
-      ended--;
+      share =
+          Math.max(
+              INCREASE_PER_INTERVAL,
+              Math.scalb(share, (int) (-2 - longestDelayNanos / INTERVAL_NANOS)));
+    } else {
+      share += INCREASE_PER_INTERVAL;
     }
-    share = Math.min(1, share + ended * INCREASE_PER_INTERVAL);
+    int doublings = (int) Math.min(emptyIntervals + (requests == 0 ? 1 : 0), Integer.MAX_VALUE);
+    share = Math.min(1, Math.scalb(share, doublings));
     requests = 0;
     lateRequests = 0;
     longestDelayNanos = 0;
   }
 
-  /** Records how long a step has occupied its state machine. */
-  public synchronized void recordStep(BackgroundKind kind, long nanos) {
+  /** Records how long a step has run, and how many bytes it has produced for another process. */
+  public synchronized void recordStep(BackgroundKind kind, long nanos, long sentBytes) {
     Work work = work(kind);
-    long cost = Math.min(nanos, MAX_STEP_NANOS);
+    // A longer step was stalled, as by garbage collection, and says nothing about the next one.
+    long cost =
+        Math.min(nanos, INTERVAL_NANOS) + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND);
     work.averageStepNanos =
         work.averageStepNanos == 0 ? cost : (3 * work.averageStepNanos + cost) / 4;
   }
 
-  /** Records a step that the node has applied as a follower. It delays the node's own steps. */
+  /** Records a step that the node has applied for another leader. */
   public synchronized void recordFollowedStep(BackgroundKind kind) {
-    Work work = work(kind);
-    work.followedSteps = Math.min(MAX_FOLLOWED_STEPS, work.followedSteps + 1);
+    work(kind).hasFollowed = true;
   }
 
   /**
-   * Reserves the time for a step of the usual cost, and returns the nanoseconds until it may begin.
-   * Steps begin in the order of their reservations, so the groups of a node take turns.
+   * Reserves the time for a step, and returns the nanoseconds until it may begin. Steps begin in
+   * the order of their reservations, so the groups of a node take turns.
    *
-   * @param votersShare the least share among the other nodes that will apply the step
-   * @param debt what the caller knows of the urgency. Being held back for long adds debt too
+   * @param peersShare the least share among the other nodes on which the step causes work
+   * @param isUrgent whether the kind has its full debt, however young its backlog is
    */
-  public synchronized long reserveStep(BackgroundKind kind, double votersShare, double debt) {
+  public synchronized long reserveStep(BackgroundKind kind, double peersShare, boolean isUrgent) {
     Work work = work(kind);
-    long idleNanos = Math.max(0, nanoTime.getAsLong() - work.nextStepNanos);
-    long backlogNanos = idleNanos < MAX_WAIT_NANOS ? Math.max(0, work.backlogNanos - idleNanos) : 0;
-    work.debt = Math.max(debt, (double) backlogNanos / FULL_DEBT_NANOS);
-    double least = Math.max(kind.leastShareAbove(floor), work.debt * FULL_DEBT_SHARE);
-    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
-    // Urgent work does not give way to other leaders' steps.
-    cost +=
-        Math.round(cost * FOLLOWED_STEP_WEIGHT * work.followedSteps * Math.max(0, 1 - work.debt));
-    work.followedSteps = 0;
-    work.startedNanos = idleNanos < MAX_WAIT_NANOS ? work.startedNanos : nanoTime.getAsLong();
-    double allowed = Math.min(Math.min(share(), votersShare), slowStartShare(kind));
-    if (kind == BackgroundKind.CLEANUP) {
-      allowed *= allowed; // nobody waits for cleanup, so it yields sooner than the other kinds
-    }
-    if (work.isCold) {
-      work.isCold = false;
-      cost = COLD_STEP_NANOS;
-      reserve(work, cost, Math.max(least, allowed));
-    }
-    long waitNanos = reserve(work, cost, Math.max(least, allowed));
-    // The waits of several groups overlap, and that time counts once.
-    long overlapNanos = Math.clamp(work.heldUntilNanos - nanoTime.getAsLong(), 0, waitNanos);
-    work.heldUntilNanos = nanoTime.getAsLong() + waitNanos;
-    work.backlogNanos = Math.min(FULL_DEBT_NANOS, backlogNanos + waitNanos - overlapNanos);
-    return waitNanos;
-  }
-
-  /**
-   * Returns the maximum share of new background work while clients are active. It rises gradually,
-   * as in TCP's slow start, because the work's effect on client latency is not known yet. A kind
-   * with a least share is exempt, because a client waits for its result. So are moves, which start
-   * small by themselves, and would start over whenever this node leads the next move's source.
-   */
-  private double slowStartShare(BackgroundKind kind) {
-    long intervals = (nanoTime.getAsLong() - work(kind).startedNanos) / INTERVAL_NANOS;
-    return hasClients && kind.leastShare == 0 && kind != BackgroundKind.MOVE
-        ? intervals * INCREASE_PER_INTERVAL
-        : 1;
-  }
-
-  /** Charges a step of a file copy, and returns how many nanoseconds the next should wait. */
-  public synchronized long spend(long workNanos, long sentBytes) {
-    long cost = workNanos + Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND);
-    return reserve(work(BackgroundKind.FILE_COPY), cost, share());
-  }
-
-  /** Returns how long to wait after sending bytes to a node that has this share. */
-  public static long receiverWaitNanos(long sentBytes, double share) {
-    return share < 1 ? Math.round(sentBytes * 1e9 / SENT_BYTES_PER_SECOND / share) : 0;
-  }
-
-  private long reserve(Work work, long costNanos, double allowedShare) {
     long now = nanoTime.getAsLong();
-    // Idle time earns no credit. A full share has no limit, because groups run in parallel.
-    long waitNanos = allowedShare < 1 ? Math.clamp(work.nextStepNanos - now, 0, MAX_WAIT_NANOS) : 0;
-    work.nextStepNanos = now + waitNanos + Math.round(costNanos / allowedShare);
+    if (hasEnded(work)) {
+      work.startedNanos = now;
+      work.backlogNanos = 0;
+    }
+    work.debt = isUrgent ? 1 : (double) work.backlogNanos / FULL_DEBT_NANOS;
+    double adaptive = Math.min(share(), peersShare);
+    if (hasClients) {
+      adaptive =
+          Math.min(adaptive, INCREASE_PER_INTERVAL * (now - work.startedNanos) / INTERVAL_NANOS);
+    }
+    double allowed = Math.max(adaptive, Math.max(floor, kind.floor));
+    if (work.hasFollowed && allowed < 1) {
+      allowed /= 2; // the other half is for the other leaders' steps
+    }
+    work.hasFollowed = false;
+    allowed = Math.max(allowed, work.debt * FULL_DEBT_SHARE);
+    long cost = Math.max(kind.leastStepNanos, work.averageStepNanos);
+    // A full share has no limit, because groups run in parallel.
+    long dueNanos =
+        allowed < 1 ? work.lastStepNanos + Math.round(cost / allowed) : work.lastStepNanos;
+    // Idle time earns no credit.
+    long waitNanos = Math.clamp(dueNanos - now, 0, MAX_WAIT_NANOS);
+    // The waits of several groups overlap, and that time counts once.
+    long overlapNanos = Math.max(0, work.lastStepNanos - now);
+    long heldNanos = Math.min(dueNanos - now, MAX_WAIT_NANOS) - overlapNanos;
+    work.backlogNanos = Math.clamp(work.backlogNanos + heldNanos, 0, FULL_DEBT_NANOS);
+    work.lastStepNanos = now + waitNanos;
     work.waitedNanos += waitNanos;
     return waitNanos;
+  }
+
+  /** Records a step of a file copy, and returns how many nanoseconds the next should wait. */
+  public synchronized long spend(long nanos, long sentBytes, double receiversShare) {
+    recordStep(BackgroundKind.FILE_COPY, nanos, sentBytes);
+    return reserveStep(BackgroundKind.FILE_COPY, receiversShare, /* isUrgent= */ false);
+  }
+
+  private boolean hasEnded(Work work) {
+    return nanoTime.getAsLong() - work.lastStepNanos >= MAX_WAIT_NANOS;
   }
 
   /** Returns the total time for which the steps of a kind were held back. */
@@ -247,7 +213,7 @@ public final class NodeBudget {
   /** Returns the debt at the kind's last step, or 0 if its work has ended. */
   public synchronized double debt(BackgroundKind kind) {
     Work work = work(kind);
-    return nanoTime.getAsLong() - work.nextStepNanos < MAX_WAIT_NANOS ? work.debt : 0;
+    return hasEnded(work) ? 0 : work.debt;
   }
 
   private Work work(BackgroundKind kind) {

@@ -30,17 +30,17 @@ class NodeBudgetTest {
   }
 
   /** Returns the waits of three steps of 2 ms that arrive together. */
-  private List<Long> waitsInMillis(BackgroundKind kind, double votersShare, double debt) {
-    budget.recordStep(kind, 2 * MILLI);
-    return Stream.generate(() -> budget.reserveStep(kind, votersShare, debt) / MILLI)
+  private List<Long> waitsInMillis(BackgroundKind kind, double votersShare, boolean isUrgent) {
+    budget.recordStep(kind, 2 * MILLI, 0);
+    return Stream.generate(() -> budget.reserveStep(kind, votersShare, isUrgent) / MILLI)
         .limit(3)
         .toList();
   }
 
   @Test
-  void theShareHalvesWhileClientsWaitAndStopsAtTheFloor() {
+  void theShareFallsWhileClientsWaitAndStopsAtTheFloor() {
     interval(10, 10);
-    assertThat(budget.share()).isEqualTo(0.5);
+    assertThat(budget.share()).isEqualTo(0.25);
     overload();
     assertThat(budget.share()).isEqualTo(0.1);
     budget.setFloorPercent(100);
@@ -48,31 +48,25 @@ class NodeBudgetTest {
   }
 
   @Test
-  void stepsOfOtherLeadersDelayTheNextOwnStepUpToALimit() {
+  void stepsOfOtherLeadersTakeHalfOfTheShare() {
     overload();
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(0L, 20L, 40L);
     budget.recordFollowedStep(CLEANUP);
-    budget.recordFollowedStep(CLEANUP);
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 40L, 60L);
-    overload();
-    for (int i = 0; i < 1_000; i++) {
-      budget.recordFollowedStep(CLEANUP);
-    }
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 60L, 80L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(80L, 100L, 120L);
   }
 
   @Test
   void workThatIsHeldBackForLongGainsDebtUntilItEnds() {
     BackgroundKind kind = BackgroundKind.FIELD_EXPIRY;
     for (long end = now + 700_000 * MILLI; now < end; ) {
-      long waitNanos = budget.reserveStep(kind, /* votersShare= */ 0.1, /* debt= */ 0);
+      long waitNanos = budget.reserveStep(kind, /* votersShare= */ 0.1, /* isUrgent= */ false);
       now += waitNanos;
     }
     assertThat(budget.debt(kind)).isEqualTo(1);
-    assertThat(budget.reserveStep(kind, 0.1, 0)).isEqualTo(10 * MILLI);
-
+    assertThat(budget.reserveStep(kind, 0.1, false)).isEqualTo(10 * MILLI);
     now += 2 * NodeBudget.MAX_WAIT_NANOS;
-    assertThat(budget.reserveStep(kind, 0.1, 0)).isZero();
-    assertThat(budget.reserveStep(kind, 0.1, 0)).isEqualTo(50 * MILLI);
+    assertThat(budget.reserveStep(kind, 0.1, false)).isZero();
+    assertThat(budget.reserveStep(kind, 0.1, false)).isEqualTo(50 * MILLI);
   }
 
   @Test
@@ -83,11 +77,13 @@ class NodeBudgetTest {
   }
 
   @Test
-  void theShareRecoversGradually() {
+  void theShareRecoversGraduallyBesideClientsAndQuicklyWithoutThem() {
     overload();
-    interval(10, 0);
+    for (int i = 0; i < 15; i++) {
+      interval(10, 0);
+    }
     assertThat(budget.share()).isStrictlyBetween(0.1, 0.2);
-    now += 10_000 * MILLI;
+    now += 1_000 * MILLI;
     assertThat(budget.share()).isEqualTo(1);
   }
 
@@ -102,69 +98,58 @@ class NodeBudgetTest {
 
   @Test
   void stepsTakeTurnsAndEachKindHasItsOwnTime() {
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 0L, 0L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(0L, 0L, 0L);
     overload();
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
-    assertThat(waitsInMillis(BackgroundKind.SIZE_SCAN, 1, 0)).containsExactly(0L, 20L, 40L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(0L, 20L, 40L);
+    assertThat(waitsInMillis(BackgroundKind.SIZE_SCAN, 1, false)).containsExactly(0L, 20L, 40L);
     assertThat(budget.waitedNanos(BackgroundKind.SIZE_SCAN)).isEqualTo(60 * MILLI);
   }
 
   @Test
-  void theMinimumShareOfMovesIsDoubledButRaisedByAtMostATenth() {
+  void aKindsOwnFloorAppliesUnlessTheConfiguredOneIsHigher() {
     overload();
-    assertThat(waitsInMillis(MOVE, 1, 0)).containsExactly(0L, 10L, 20L);
-    assertThat(MOVE.leastShareAbove(0.01)).isEqualTo(0.02);
-    assertThat(MOVE.leastShareAbove(0.5)).isEqualTo(0.6);
+    assertThat(waitsInMillis(MOVE, 1, false)).containsExactly(0L, 8L, 16L);
+    budget.setFloorPercent(50);
+    assertThat(waitsInMillis(LARGE_COMMAND, 1, false)).containsExactly(0L, 4L, 8L);
   }
 
   @Test
   void workThatBeginsBesideClientsStartsAtTheFloorAndSpeedsUp() {
     interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(0L, 20L, 40L);
-    assertThat(waitsInMillis(LARGE_COMMAND, 1, 0)).containsOnly(0L);
-    assertThat(waitsInMillis(MOVE, 1, 0)).containsOnly(0L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(0L, 20L, 40L);
+    assertThat(waitsInMillis(MOVE, 1, false)).containsExactly(0L, 8L, 16L);
 
-    for (long end = now + 5_000 * MILLI; now < end; interval(10, 0)) {
-      assertThat(budget.reserveStep(CLEANUP, 1, 0)).isLessThan(NodeBudget.INTERVAL_NANOS);
+    for (long end = now + 10_100 * MILLI; now < end; interval(10, 0)) {
+      assertThat(budget.reserveStep(CLEANUP, 1, false)).isLessThan(NodeBudget.INTERVAL_NANOS);
     }
 
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsOnly(0L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsOnly(0L);
   }
 
   @Test
-  void theFirstCleanupOfAProcessBeginsWithPausesBesideClients() {
-    budget.expectColdCode();
+  void aSlowFirstStepDelaysTheSecond() {
     interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsExactly(400L, 800L, 820L);
-  }
-
-  @Test
-  void theFirstCleanupOfAnIdleProcessDoesNotWait() {
-    budget.expectColdCode();
-    assertThat(waitsInMillis(CLEANUP, 1, 0)).containsOnly(0L);
+    assertThat(budget.reserveStep(CLEANUP, 1, false)).isZero();
+    now += 40 * MILLI;
+    budget.recordStep(CLEANUP, 40 * MILLI, 0);
+    assertThat(budget.reserveStep(CLEANUP, 1, false)).isEqualTo(360 * MILLI);
   }
 
   @Test
   void aLeaderObeysItsSlowestVoter() {
-    assertThat(waitsInMillis(MOVE, 0.2, 0)).containsExactly(0L, 10L, 20L);
-  }
-
-  @Test
-  void cleanupYieldsSoonerThanAMove() {
-    assertThat(waitsInMillis(MOVE, 0.5, 0)).containsExactly(0L, 4L, 8L);
-    assertThat(waitsInMillis(CLEANUP, 0.5, 0)).containsExactly(0L, 8L, 16L);
+    assertThat(waitsInMillis(MOVE, 0.4, false)).containsExactly(0L, 5L, 10L);
   }
 
   @Test
   void debtGrowsWithTimeAndNotWithTheNumberOfGroupsThatWait() {
     int groups = 16;
-    budget.recordStep(CLEANUP, 5 * MILLI);
+    budget.recordStep(CLEANUP, 5 * MILLI, 0);
     long[] mayBeginAt = new long[groups];
     Arrays.fill(mayBeginAt, now);
     for (long end = now + 60_000 * MILLI; now < end; interval(0, 10)) {
       for (int group = 0; group < groups; group++) {
         if (mayBeginAt[group] <= now) {
-          mayBeginAt[group] = now + budget.reserveStep(CLEANUP, 1, 0);
+          mayBeginAt[group] = now + budget.reserveStep(CLEANUP, 1, false);
         }
       }
     }
@@ -175,9 +160,8 @@ class NodeBudgetTest {
   @Test
   void debtAndWaitingClientsRaiseTheLeastShare() {
     overload();
-    budget.recordFollowedStep(CLEANUP);
-    assertThat(waitsInMillis(CLEANUP, 0.1, 1)).containsExactly(0L, 4L, 8L);
-    assertThat(waitsInMillis(LARGE_COMMAND, 0.1, 0)).containsExactly(0L, 8L, 16L);
+    assertThat(waitsInMillis(CLEANUP, 0.1, true)).containsExactly(0L, 4L, 8L);
+    assertThat(waitsInMillis(LARGE_COMMAND, 0.1, false)).containsExactly(0L, 8L, 16L);
     assertThat(budget.debt(CLEANUP)).isEqualTo(1);
     now += 2_000 * MILLI;
     assertThat(budget.debt(CLEANUP)).isZero();
@@ -185,10 +169,9 @@ class NodeBudgetTest {
 
   @Test
   void fileCopiesAreChargedByTimeAndBytesAndAStalledOneStopsNothing() {
-    assertThat(budget.spend(MILLI, 1 << 20)).isZero();
-    overload();
-    assertThat(budget.spend(MILLI, 8 << 20)).isZero();
-    assertThat(budget.spend(60_000 * MILLI, 0)).isEqualTo(635 * MILLI);
-    assertThat(budget.spend(MILLI, 0)).isEqualTo(NodeBudget.MAX_WAIT_NANOS);
+    assertThat(budget.spend(MILLI, 8 << 20, /* receiversShare= */ 1)).isZero();
+    assertThat(budget.spend(MILLI, 8 << 20, /* receiversShare= */ 0.5)).isEqualTo(127 * MILLI);
+    now += 127 * MILLI;
+    assertThat(budget.spend(60_000 * MILLI, 0, 0.1)).isBetween(300 * MILLI, 400 * MILLI);
   }
 }

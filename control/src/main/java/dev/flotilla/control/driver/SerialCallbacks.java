@@ -2,6 +2,7 @@ package dev.flotilla.control.driver;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.common.task.Tasks;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.NodeCalls;
@@ -16,6 +17,7 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Wraps the driver's asynchronous dependencies so that all their callbacks and timers run on one
@@ -80,13 +82,14 @@ final class SerialCallbacks {
 
       @Override
       public CompletableFuture<ByteString> command(
-          int group, ByteString command, long timeoutNanos) {
-        return completeOnExecutor(groups.command(group, command, timeoutNanos));
+          int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
+        return completeOnExecutor(groups.command(group, command, background, timeoutNanos));
       }
 
       @Override
-      public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
-        return completeOnExecutor(groups.query(group, query, timeoutNanos));
+      public CompletableFuture<ByteString> query(
+          int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
+        return completeOnExecutor(groups.query(group, query, background, timeoutNanos));
       }
     };
   }

@@ -112,12 +112,10 @@ final class CopyPhase {
         Export.newBuilder()
             .addAllSlots(move.getSlotsList())
             .setPage(++pages)
-            .setMaxBytes(isBackground && context.load().affects(move) ? pageBytes / 4 : pageBytes);
+            .setMaxBytes(isBackground && calls.wanRttNanos() == 0 ? pageBytes / 4 : pageBytes);
     return calls
         .query(
-            move.getSource(),
-            move.getId(),
-            MoveQuery.newBuilder().setExport(export).setBackground(isBackground))
+            move.getSource(), move.getId(), MoveQuery.newBuilder().setExport(export), isBackground)
         .thenCompose(result ->
             sealed.isDone()
                 ? completedFuture(true)
@@ -208,7 +206,10 @@ final class CopyPhase {
                   limitNanos,
                   () -> sealed.completeExceptionally(MoveFailure.tooBusy(timeoutMessage)));
           Freeze.Builder freeze = Freeze.newBuilder().addAllSlots(move.getSlotsList());
-          return sendWhenDue(move.getSource(), MoveCommand.newBuilder().setFreeze(freeze));
+          return sendWhenDue(
+              move.getSource(),
+              MoveCommand.newBuilder().setFreeze(freeze),
+              /* isBackground= */ false);
         })
         .thenApply(result -> calls.requireOk(move.getSource(), result));
   }
@@ -238,17 +239,17 @@ final class CopyPhase {
     ImportPage.Builder step =
         ImportPage.newBuilder().addAllSlots(move.getSlotsList()).setPage(page);
     return sendWhenDue(
-        move.getTarget(),
-        MoveCommand.newBuilder().setImportPage(step).setBackground(isBackground()));
+        move.getTarget(), MoveCommand.newBuilder().setImportPage(step), isBackground());
   }
 
   /**
    * Repeats a step while the group's clock is behind the seal, or a flush or a listing has locked
    * the group.
    */
-  private CompletableFuture<MoveResult> sendWhenDue(int group, MoveCommand.Builder step) {
+  private CompletableFuture<MoveResult> sendWhenDue(
+      int group, MoveCommand.Builder step, boolean isBackground) {
     return calls
-        .command(group, move.getId(), step)
+        .command(group, move.getId(), step, isBackground)
         .thenCompose(result -> {
           if (result.getStatus() != MoveStatus.MOVE_STATUS_EARLY || sealed.isDone()) {
             return completedFuture(result);
@@ -260,7 +261,7 @@ final class CopyPhase {
               .sleep(
                   TimeUnit.MILLISECONDS.toNanos(
                       behindMillis > 0 ? behindMillis : FLUSH_PAUSE_MILLIS))
-              .thenCompose(_ -> sendWhenDue(group, step));
+              .thenCompose(_ -> sendWhenDue(group, step, isBackground));
         });
   }
 }

@@ -84,7 +84,6 @@ final class DecidedMove {
           // Two concurrent trim loops keep an idle source busy while a response is in transit.
           CompletableFuture<@Nullable Void> first = trim(source);
           return move.getKeys() > context.settings().deleteBatchRecords()
-                  && !context.load().affects(move)
               ? CompletableFuture.allOf(first, trim(source))
               : first;
         });
@@ -97,7 +96,7 @@ final class DecidedMove {
   private CompletableFuture<@Nullable Void> sendUntilApplied(int group, MoveCommand.Builder step) {
     return retryUntilDone(() ->
         calls
-            .command(group, move.getId(), step)
+            .command(group, move.getId(), step, /* isBackground= */ false)
             .thenApply(result -> {
               if (!isAlreadyDone(result)) {
                 calls.requireOk(group, result);
@@ -139,12 +138,11 @@ final class DecidedMove {
   }
 
   private CompletableFuture<@Nullable Void> trim(int group) {
-    int records = context.settings().deleteBatchRecords() / (context.load().affects(move) ? 4 : 1);
-    MoveCommand.Builder trim =
-        newCommand().setTrim(Trim.newBuilder().setMaxRecords(records)).setBackground(true);
+    int records = context.settings().deleteBatchRecords();
+    MoveCommand.Builder trim = newCommand().setTrim(Trim.newBuilder().setMaxRecords(records));
     return retryUntilDone(() ->
         calls
-            .command(group, move.getId(), trim)
+            .command(group, move.getId(), trim, /* isBackground= */ true)
             .thenApply(result -> calls.requireOk(group, result).getTrimmed()));
   }
 

@@ -136,11 +136,7 @@ final class MoveAttempt {
           if (committed && startNanos.isPresent()) {
             context
                 .rateEstimator()
-                .recordMove(
-                    decided,
-                    startNanos.getAsLong(),
-                    context.load().affects(decided),
-                    context.calls().wanRttNanos());
+                .recordMove(decided, startNanos.getAsLong(), context.calls().wanRttNanos());
           }
           return records.end(
               decided,

@@ -2,6 +2,7 @@ package dev.flotilla.control.move;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.CodedInputStream;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.control.v1.Move;
 import dev.flotilla.proto.kv.v1.MoveCommand;
@@ -19,43 +20,43 @@ import java.util.function.IntFunction;
 final class MoveCalls {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(5);
 
-  /** The size of a survey's step beside clients. */
-  private static final int SHORT_SURVEY_RECORDS = 1_024;
+  private static final int SURVEY_RECORDS = 1_024;
 
   private final GroupCalls calls;
-  private final ClientLoad load;
+
   private final IntFunction<String> names;
 
-  MoveCalls(GroupCalls calls, ClientLoad load, IntFunction<String> names) {
+  MoveCalls(GroupCalls calls, IntFunction<String> names) {
     this.calls = calls;
-    this.load = load;
+
     this.names = names;
   }
 
-  CompletableFuture<MoveResult> command(int group, long moveId, MoveCommand.Builder step) {
+  CompletableFuture<MoveResult> command(
+      int group, long moveId, MoveCommand.Builder step, boolean isBackground) {
     ByteString bytes = step.setMoveId(moveId).build().toByteString();
-    return parseResult(group, calls.command(group, bytes, TIMEOUT_NANOS));
+    return parseResult(
+        group,
+        calls.command(group, bytes, isBackground ? BackgroundKind.MOVE : null, TIMEOUT_NANOS));
   }
 
-  CompletableFuture<MoveResult> query(int group, long moveId, MoveQuery.Builder query) {
+  CompletableFuture<MoveResult> query(
+      int group, long moveId, MoveQuery.Builder query, boolean isBackground) {
     ByteString bytes = query.setMoveId(moveId).build().toByteString();
-    return parseResult(group, calls.query(group, bytes, TIMEOUT_NANOS))
-        .thenApply(result -> {
-          load.record(group, result.getRequests());
-          return result;
-        });
+    return parseResult(
+        group, calls.query(group, bytes, isBackground ? BackgroundKind.MOVE : null, TIMEOUT_NANOS));
   }
 
   /** Reads the sizes and the digest of slots in the move's source, starting at a cursor. */
   CompletableFuture<MoveResult> measureSlots(
       Move move, long moveId, List<Integer> slots, ByteString from) {
     Survey.Builder survey =
-        Survey.newBuilder()
-            .addAllSlots(slots)
-            .setFrom(from)
-            .setMaxRecords(load.affects(move) ? SHORT_SURVEY_RECORDS : 0);
+        Survey.newBuilder().addAllSlots(slots).setFrom(from).setMaxRecords(SURVEY_RECORDS);
     return query(
-        move.getSource(), moveId, MoveQuery.newBuilder().setSurvey(survey).setBackground(true));
+        move.getSource(),
+        moveId,
+        MoveQuery.newBuilder().setSurvey(survey),
+        /* isBackground= */ true);
   }
 
   private CompletableFuture<MoveResult> parseResult(

@@ -4,7 +4,6 @@ package dev.flotilla.control.move;
 record MoveContext(
     MoveSettings settings,
     Timers timers,
-    ClientLoad load,
     MoveRateEstimator rateEstimator,
     FreezePermit freezePermit,
     MoveCalls calls,

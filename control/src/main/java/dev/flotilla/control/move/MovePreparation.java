@@ -23,12 +23,6 @@ final class MovePreparation {
    */
   private static final long MAX_SKEW_MILLIS = 200;
 
-  /**
-   * The delay before each move under client load. Even the smallest move makes every process read a
-   * new slot table, so moves in quick succession would slow the clients down.
-   */
-  private static final long START_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
-
   /** Bounds the survey of a slot that grows as fast as it is read. */
   private static final int MAX_SURVEY_STEPS = 16_384;
 
@@ -58,18 +52,7 @@ final class MovePreparation {
   /** Returns the move, reduced to a prefix of its slots and annotated with their size. */
   static CompletableFuture<Move> prepare(MoveContext context, Move proposed) {
     MovePreparation preparation = new MovePreparation(context, proposed);
-    return preparation
-        .compareClocks()
-        .thenCompose(_ -> preparation.yieldToClients())
-        .thenCompose(_ -> preparation.measure());
-  }
-
-  private CompletableFuture<?> yieldToClients() {
-    if (!context.load().affects(proposed)) {
-      return completedFuture(true);
-    }
-    slots = slots.subList(0, Math.clamp(context.settings().maxSlots() / 4, 1, slots.size()));
-    return context.timers().sleep(START_DELAY_NANOS);
+    return preparation.compareClocks().thenCompose(_ -> preparation.measure());
   }
 
   private CompletableFuture<Long> compareClocks() {
@@ -97,7 +80,11 @@ final class MovePreparation {
   /** Reads a group's wall clock with a survey of no slots. The move has no id yet (0). */
   private CompletableFuture<Long> clockOf(int group) {
     return calls
-        .query(group, 0, MoveQuery.newBuilder().setSurvey(Survey.getDefaultInstance()))
+        .query(
+            group,
+            0,
+            MoveQuery.newBuilder().setSurvey(Survey.getDefaultInstance()),
+            /* isBackground= */ false)
         .thenApply(result -> calls.requireOk(group, result).getClockMillis());
   }
 
@@ -114,7 +101,7 @@ final class MovePreparation {
   }
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
-    long maxBytes = context.rateEstimator().maxBytes(context.load().affects(proposed));
+    long maxBytes = context.rateEstimator().maxBytes();
     for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {
         keys += currentSlot.getKeys();

@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
 /**
- * Estimates the throughput of moves from their end-to-end durations. Under client load, it also
- * sizes each move to take a few seconds, so that the remaining time can be estimated early.
+ * Estimates the throughput of moves from their end-to-end durations. It also sizes each move to
+ * take a few seconds, so that the remaining time can be estimated early.
  */
 final class MoveRateEstimator {
   /** On busy cores, starting and handing over a move of any size takes most of a second. */
@@ -37,7 +37,7 @@ final class MoveRateEstimator {
   private final LongSupplier nanoTime;
   private final LongSupplier wallMillis;
   private final Deque<Sample> samples = new ArrayDeque<>();
-  private long bytesUnderLoad;
+  private long nextBytes;
 
   MoveRateEstimator(MoveSettings settings, LongSupplier nanoTime, LongSupplier wallMillis) {
     this.settings = settings;
@@ -48,24 +48,20 @@ final class MoveRateEstimator {
   /** Discards the measurements. Called when no slots are left to move. */
   void reset() {
     samples.clear();
-    bytesUnderLoad = 0;
+    nextBytes = 0;
   }
 
   /** Returns the maximum size of the next move. */
-  long maxBytes(boolean underLoad) {
-    return underLoad
-        ? Math.min(Math.max(bytesUnderLoad, settings.firstMoveBytes()), settings.maxBytes())
-        : settings.maxBytes();
+  long maxBytes() {
+    return Math.min(Math.max(nextBytes, settings.firstMoveBytes()), settings.maxBytes());
   }
 
   /** Records a move that this process ran from start to finish. */
-  void recordMove(Move move, long startNanos, boolean underLoad, long roundTripNanos) {
+  void recordMove(Move move, long startNanos, long roundTripNanos) {
     long now = nanoTime.getAsLong();
-    if (underLoad) {
-      long targetNanos = TARGET_DURATION_NANOS + MOVE_ROUND_TRIPS * roundTripNanos;
-      bytesUnderLoad =
-          (long) ((double) move.getBytes() * targetNanos / Math.max(1, now - startNanos));
-    }
+
+    long targetNanos = TARGET_DURATION_NANOS + MOVE_ROUND_TRIPS * roundTripNanos;
+    nextBytes = (long) ((double) move.getBytes() * targetNanos / Math.max(1, now - startNanos));
     if (!samples.isEmpty() && startNanos - samples.getLast().nanos() >= WINDOW_NANOS) {
       samples.clear(); // After a long gap, the rate must not include the idle time.
     }

@@ -5,15 +5,13 @@ import java.time.Duration;
 /**
  * The sizes and limits of moves.
  *
- * @param maxSlots the maximum number of slots per move; a quarter of this applies under client load
+ * @param maxSlots the maximum number of slots per move
  * @param maxBytes the maximum size of a move, unless it has only one slot
  * @param parallelMoves the maximum number of concurrent moves in the cluster
- * @param pageBytes the size of a page; a quarter of this applies under load
+ * @param pageBytes the size of a page; a background page within a data centre has a quarter of this
  * @param freezeBacklogBytes the amount left to copy at or below which the slots are frozen
- * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000; a quarter
- *     of this applies under load
- * @param firstMoveBytes the size of the first move under load; later moves grow with the measured
- *     rate
+ * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000
+ * @param firstMoveBytes the size of the first move; later moves grow with the measured rate
  * @param freezeLimit how long a move may keep its slots frozen before it is aborted, unless the
  *     receiving group has verified its copy by then. Retries may get more time
  */
@@ -29,12 +27,12 @@ public record MoveSettings(
 
   public static final MoveSettings DEFAULT =
       new MoveSettings(
-          /* maxSlots= */ 1_024,
+          /* maxSlots= */ 256,
           /* maxBytes= */ 32 << 20,
           /* parallelMoves= */ 4,
           /* pageBytes= */ 256 << 10,
           /* freezeBacklogBytes= */ 64 << 10,
-          /* deleteBatchRecords= */ 1_000,
+          /* deleteBatchRecords= */ 250,
           /* firstMoveBytes= */ 512 << 10,
           Duration.ofMillis(300));
 

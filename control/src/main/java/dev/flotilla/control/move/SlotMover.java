@@ -3,7 +3,6 @@ package dev.flotilla.control.move;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.common.task.PeriodicTask;
 import dev.flotilla.control.GroupCalls;
-import dev.flotilla.control.planner.PlacementSettings;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateStore;
 import dev.flotilla.proto.control.v1.GroupSpec;
@@ -64,16 +63,15 @@ public final class SlotMover {
     this.options = options;
     this.planning = environment.task("moves");
     Timers timers = new Timers(environment);
-    ClientLoad load = new ClientLoad(timers);
+
     records = new MoveRecords(store, timers);
     context =
         new MoveContext(
             options.settings(),
             timers,
-            load,
             new MoveRateEstimator(options.settings(), timers::nanoTime, options.wallMillis()),
             new FreezePermit(timers),
-            new MoveCalls(groups, load, this::nameOf),
+            new MoveCalls(groups, this::nameOf),
             records);
   }
 
@@ -112,12 +110,10 @@ public final class SlotMover {
     if (!state.slotMigrationEnabled()) {
       return;
     }
-    context
-        .load()
-        .setBackgroundPercent(PlacementSettings.of(state.placement()).backgroundPercent());
+
     MisplacedSlots misplaced = new MisplacedSlots(state, state.desiredSlots());
     if (running.isEmpty() && misplaced.sources().isEmpty()) {
-      context.load().reset();
+
       context.rateEstimator().reset();
     }
     for (int source : state.slotMoves().keySet()) {

@@ -2,7 +2,7 @@ package dev.flotilla.control.quota;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.common.operation.QuotaRules;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.kv.v1.Evict;
 import dev.flotilla.proto.kv.v1.EvictionGoal;
@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class GroupEviction {
   private static final long TIMEOUT_NANOS = TimeUnit.SECONDS.toNanos(2);
+  private static final int PACED_STEP_KEYS = 64;
   private static final int MAX_STEP_KEYS = 4_096;
 
   /** After this time, steps also grow while usage is falling but still above where it began. */
@@ -87,11 +88,11 @@ final class GroupEviction {
   }
 
   private int stepKeys(ByteString prefix) {
-    return stepKeys.getOrDefault(prefix, QuotaRules.PACED_EVICTION_KEYS);
+    return stepKeys.getOrDefault(prefix, PACED_STEP_KEYS);
   }
 
   private void setStepKeys(ByteString prefix, int keys) {
-    stepKeys.put(prefix, Math.clamp(keys, QuotaRules.PACED_EVICTION_KEYS, MAX_STEP_KEYS));
+    stepKeys.put(prefix, Math.clamp(keys, PACED_STEP_KEYS, MAX_STEP_KEYS));
   }
 
   /** Returns the quota's goal if it is active or finished no earlier than the time, or null. */
@@ -133,8 +134,9 @@ final class GroupEviction {
     tasks.putLast(first.getKey(), first.getValue());
     FindVictims.Builder step = search.toBuilder().setMaxKeys(stepKeys(first.getKey()));
     ByteString query = QuotaQuery.newBuilder().setFind(step).build().toByteString();
+    BackgroundKind kind = step.getMaxKeys() == PACED_STEP_KEYS ? BackgroundKind.EVICTION : null;
     var _ =
-        QuotaUsageCollector.resultOf(calls.query(group, query, TIMEOUT_NANOS))
+        QuotaUsageCollector.resultOf(calls.query(group, query, kind, TIMEOUT_NANOS))
             .thenCompose(found -> evict(search.getGoal(), found))
             .thenAccept(result -> afterStep(search, result));
   }

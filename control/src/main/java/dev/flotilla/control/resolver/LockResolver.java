@@ -262,8 +262,12 @@ public final class LockResolver implements AutoCloseable {
   }
 
   private static Command.Builder resolve(Resolution resolution, List<SlotLock> locks) {
-    return Command.newBuilder()
-        .setResolve(Resolve.newBuilder().setAttempt(resolution.attempt).addAllLocks(locks));
+    Resolve.Builder resolve =
+        Resolve.newBuilder().setAttempt(resolution.attempt).addAllLocks(locks);
+    if (resolution.attempt.getBallot() == TxnLimits.LARGE_BALLOT) {
+      resolve.setMaxRecords(TxnLimits.HEAVY_STEP_RECORDS);
+    }
+    return Command.newBuilder().setResolve(resolve);
   }
 
   private void deleteDecision(Resolution resolution) {

@@ -3,6 +3,7 @@ package dev.flotilla.control.driver;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.move.MoveOptions;
@@ -17,6 +18,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class ClusterDriverTest {
@@ -27,12 +29,14 @@ class ClusterDriverTest {
   static final GroupCalls SILENT_GROUPS =
       new GroupCalls() {
         @Override
-        public CompletableFuture<ByteString> command(int group, ByteString command, long nanos) {
+        public CompletableFuture<ByteString> command(
+            int group, ByteString command, @Nullable BackgroundKind background, long nanos) {
           return new CompletableFuture<>();
         }
 
         @Override
-        public CompletableFuture<ByteString> query(int group, ByteString query, long nanos) {
+        public CompletableFuture<ByteString> query(
+            int group, ByteString query, @Nullable BackgroundKind background, long nanos) {
           return new CompletableFuture<>();
         }
       };

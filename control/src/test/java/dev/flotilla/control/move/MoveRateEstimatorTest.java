@@ -15,7 +15,7 @@ class MoveRateEstimatorTest {
   private void moveOneSlotIn(Duration time) {
     long beganNanos = nanos;
     nanos += time.toNanos();
-    pace.recordMove(Move.newBuilder().addSlots(1).build(), beganNanos, false, 0);
+    pace.recordMove(Move.newBuilder().addSlots(1).build(), beganNanos, 0);
   }
 
   private long millisPerSlot() {

@@ -7,6 +7,7 @@ import com.google.protobuf.Parser;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.FakeCluster;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.driver.ClusterDriver;
@@ -46,6 +47,7 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fixture for slot migration: real drivers and state machines on a manual clock, with random or
@@ -94,6 +96,8 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
 
   /** Every command that was sent to a group. */
   final List<MoveCommand> steps = new ArrayList<>();
+
+  final List<MoveCommand> backgroundSteps = new ArrayList<>();
 
   boolean metaDown;
   int calls;
@@ -258,9 +262,13 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   // ---- the network ----
 
   @Override
-  public CompletableFuture<ByteString> command(int id, ByteString command, long timeoutNanos) {
+  public CompletableFuture<ByteString> command(
+      int id, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
     steps.add(parse(MoveCommand.parser(), command.toByteArray()));
-    return whenAdmitted(id, command, true)
+    if (background != null) {
+      backgroundSteps.add(steps.getLast());
+    }
+    return whenAdmitted(background)
         .thenCompose(_ ->
             call(
                 () -> group(id).down,
@@ -272,9 +280,9 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
                 }));
   }
 
-  private CompletableFuture<?> whenAdmitted(int id, ByteString request, boolean isCommand) {
+  private CompletableFuture<?> whenAdmitted(@Nullable BackgroundKind background) {
     CompletableFuture<Boolean> admitted = new CompletableFuture<>();
-    if (backgroundMillis > 0 && group(id).leader.backgroundKind(request, isCommand) != null) {
+    if (backgroundMillis > 0 && background != null) {
       later(1_000 * backgroundMillis, () -> admitted.complete(true));
     } else {
       admitted.complete(true);
@@ -283,9 +291,10 @@ final class MoveScene implements GroupCalls, StateStore, MoveListener {
   }
 
   @Override
-  public CompletableFuture<ByteString> query(int id, ByteString query, long timeoutNanos) {
+  public CompletableFuture<ByteString> query(
+      int id, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
     LoggedGroup group = group(id);
-    return whenAdmitted(id, query, false)
+    return whenAdmitted(background)
         .thenCompose(_ ->
             call(
                 () -> group.down,

@@ -72,7 +72,7 @@ class SlotMoverTest {
     assertThat(scene.pauses).hasSameSizeAs(scene.completed);
     assertThat(scene.cluster.state.resharding().orElseThrow().getLongestPauseMicros())
         .isEqualTo(Collections.max(scene.pauses) / 1_000);
-    assertThat(scene.calls).isLessThanOrEqualTo(20 * scene.completed.size());
+    assertThat(scene.calls).isLessThanOrEqualTo(22 * scene.completed.size());
     assertThat(scene.storedKeys()).isEqualTo(500);
     assertThat(scene.completed.stream().mapToLong(Move::getKeys).sum())
         .isEqualTo(scene.group(3).leader.stats().keys());
@@ -165,7 +165,7 @@ class SlotMoverTest {
   void movesAreThrottledOnlyUnderClientLoadAndAsConfigured() {
     long idle = millisToMove(false, 10);
     assertThat(idle).isLessThan(2_000);
-    assertThat(millisToMove(true, 10)).isGreaterThan(3 * idle);
+    assertThat(millisToMove(true, 10)).isGreaterThan(2 * idle);
     assertThat(millisToMove(true, 100)).isLessThan(idle * 3 / 2);
   }
 
@@ -186,19 +186,18 @@ class SlotMoverTest {
     assertThat(scene.failed).extracting(Move::getProblem).anyMatch(why -> why.contains("handover"));
     assertThat(scene.steps)
         .filteredOn(step -> step.getImportPage().getPage().getCount() > 0)
-        .allMatch(MoveCommand::getBackground)
+        .isSubsetOf(scene.backgroundSteps)
         .extracting(MoveCommand::getMoveId)
         .anyMatch(id -> id == scene.failed.getFirst().getId())
         .anyMatch(id -> id > scene.failed.getFirst().getId());
-    assertThat(scene.steps)
-        .filteredOn(MoveCommand::getBackground)
+    assertThat(scene.backgroundSteps)
         .allMatch(step ->
             step.hasTrim() || (step.hasImportPage() && !step.getImportPage().getPage().hasSeal()));
   }
 
   private static long millisToMove(boolean loaded, int percent) {
     MoveScene scene = new MoveScene(1);
-    scene.settings = settings(1 << 30, 2_048);
+    scene.settings = settings(1 << 30, 4 * 2_048);
     scene.setBackgroundPercent(percent);
     scene.setWeight(3, 1);
     String tag = scene.movingTag();

@@ -237,6 +237,11 @@ public interface KvEngine extends AutoCloseable {
       return true;
     }
 
+    /** Returns a future that completes once {@link #awaitReadable} would return at once. */
+    default CompletableFuture<?> whenTaken() {
+      return CompletableFuture.allOf();
+    }
+
     byte @Nullable [] get(byte[] key);
 
     /** Visits {@code [from, to)} until the visitor returns false. The visitor may read. */

@@ -1,6 +1,7 @@
 package dev.flotilla.kv.engine;
 
 import java.util.NavigableMap;
+import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /** Changes in the heap on top of a snapshot, or of nothing. {@link KvEngine#ABSENT} deletes. */
@@ -10,6 +11,11 @@ public record LayeredSnapshot(
   @Override
   public boolean awaitReadable() {
     return below == null || below.awaitReadable();
+  }
+
+  @Override
+  public CompletableFuture<?> whenTaken() {
+    return below == null ? CompletableFuture.allOf() : below.whenTaken();
   }
 
   @Override

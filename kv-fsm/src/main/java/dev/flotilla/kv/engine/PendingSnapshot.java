@@ -32,6 +32,13 @@ final class PendingSnapshot implements KvEngine.Snapshot {
   }
 
   @Override
+  public CompletableFuture<?> whenTaken() {
+    return write instanceof BackgroundFlush running
+        ? running.whenEnded(() -> {})
+        : CompletableFuture.allOf();
+  }
+
+  @Override
   public byte @Nullable [] get(byte[] key) {
     return taken.resultNow().get(key);
   }

@@ -45,9 +45,6 @@ public abstract class MovableState extends ReplicatedState {
   /** Returns the index of the log entry that is being applied. */
   protected abstract long entryIndex();
 
-  /** Returns the number of client requests, including the reads that balancers' caches served. */
-  protected abstract long requestCount();
-
   /** Called when a move has replaced a {@linkplain RecordKind#isCached cached} kind of record. */
   protected abstract void invalidateCaches(int slot);
 

@@ -49,7 +49,7 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    return result.setClockMillis(nowMillis).setRequests(state.requestCount()).build();
+    return result.setClockMillis(nowMillis).build();
   }
 
   /** Starts loading the slots if the query is the first to read them for a move. */

@@ -1,5 +1,6 @@
 package dev.flotilla.kv.state;
 
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.engine.KvEngine;
 import dev.flotilla.kv.engine.LargeCommandTurns;
 import dev.flotilla.raft.fsm.AppliedPosition;
@@ -341,8 +342,9 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
    * @param tick builds the command from the applied index, or from 0 for a future expiry. The
    *     leader pauses before it proposes an identical command again. Including the index makes
    *     consecutive ticks differ, so that a backlog of expired records is swept without pauses
+   * @param backlog the kind of the ticks after the first, which is punctual
    */
-  protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick) {
+  protected final Optional<Wake> wakeForExpiry(LongFunction<byte[]> tick, BackgroundKind backlog) {
     OptionalLong earliestMillis = expiry.earliestMillis();
     if (earliestMillis.isEmpty() || earliestMillis.getAsLong() > maxSweptMillis()) {
       return Optional.empty();
@@ -350,7 +352,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     long atMillis = earliestMillis.getAsLong();
     if (atMillis <= state.clockMillis()) {
       // The last sweep reached its limit and left expired records.
-      return Optional.of(new Wake(0, tick.apply(state.applied().index())));
+      return Optional.of(new Wake(0, tick.apply(state.applied().index()), backlog));
     }
     long rounded =
         (atMillis + MIN_TICK_INTERVAL_MILLIS - 1)

@@ -18,6 +18,7 @@ import dev.flotilla.launcher.terminal.Terminal;
 import dev.flotilla.transfer.Copier;
 import dev.flotilla.transfer.CopyOutcome;
 import dev.flotilla.transfer.CopyReport;
+import dev.flotilla.transfer.cluster.StoreConnection;
 import dev.flotilla.transfer.cluster.StoreSource;
 import dev.flotilla.transfer.file.ScratchFiles;
 import dev.flotilla.transfer.jsonl.JsonTarget;
@@ -104,9 +105,10 @@ public final class ExportCommand implements Callable<Integer> {
     CopyReport report = new CopyReport("not exported", terminal::printErr);
     CopyWarnings warnings = new CopyWarnings(options.client());
     try (FlotillaClient client = options.connect();
+        ExchangeConnection balancer = options.exchange();
         StoreSource source =
             new StoreSource(
-                options.bulkConnection(client),
+                StoreConnection.of(client.withTimeout(options.bulkTimeout()), balancer),
                 ByteString.copyFromUtf8(prefix),
                 isRdb() ? StoreSource.Mode.FOR_REDIS : StoreSource.Mode.AS_STORED,
                 options.bulkTimeout(),

@@ -40,9 +40,7 @@ final class PrefixDeleteApi {
 
   PrefixDeleteApi(KvCalls calls) {
     this.calls = calls;
-    this.deletes =
-        new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule)
-            .limitedBy(calls.admission().queue()::bulkUnits);
+    this.deletes = new RangeDelete(calls.service(), System::nanoTime, KvCalls::schedule);
   }
 
   Route route() {

@@ -13,6 +13,7 @@ import dev.flotilla.client.connection.ThreadTimer;
 import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.balancers.BalancerMembership;
 import dev.flotilla.control.cluster.AdminNodeCalls;
@@ -41,6 +42,7 @@ import java.util.Optional;
 import java.util.Random;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Fake nodes with responses that the test controls, and a {@link ClusterWatch} over them. Node 2
@@ -72,12 +74,14 @@ final class FakeOperator implements ClusterAdmin, LocalNodes, AutoCloseable {
   /** Each group has 100 bytes in two keys under the quota on {@code cache/}, and no other quota. */
   private static final class CountingGroups implements GroupCalls {
     @Override
-    public CompletableFuture<ByteString> command(int group, ByteString command, long nanos) {
+    public CompletableFuture<ByteString> command(
+        int group, ByteString command, @Nullable BackgroundKind background, long nanos) {
       throw new UnsupportedOperationException("a survey changes nothing");
     }
 
     @Override
-    public CompletableFuture<ByteString> query(int group, ByteString query, long nanos) {
+    public CompletableFuture<ByteString> query(
+        int group, ByteString query, @Nullable BackgroundKind background, long nanos) {
       QuotaResult.Builder result = QuotaResult.newBuilder();
       QuotaUse.Builder use = result.addUsesBuilder().setBytes(100).setKeys(2);
       use.getRuleBuilder().setExactSizes(true).setPrefix(ByteString.copyFromUtf8("cache/"));

@@ -7,6 +7,7 @@ import dev.flotilla.client.routing.GroupKind;
 import dev.flotilla.client.routing.GroupView;
 import dev.flotilla.client.routing.Layout;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.cluster.ClusterView;
 import dev.flotilla.control.cluster.Finding;
@@ -27,6 +28,7 @@ import java.util.List;
 import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -64,13 +66,15 @@ final class QuotaWatchTest implements GroupCalls {
   private long evictedKeys;
 
   @Override
-  public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
+  public CompletableFuture<ByteString> command(
+      int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
     commands.add(command);
     return new CompletableFuture<>();
   }
 
   @Override
-  public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+  public CompletableFuture<ByteString> query(
+      int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
     QuotaResult.Builder result = QuotaResult.newBuilder();
     result
         .addUsesBuilder()

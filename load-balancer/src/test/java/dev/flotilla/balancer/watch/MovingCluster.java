@@ -17,6 +17,7 @@ import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -50,6 +51,7 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Real state machines without Raft behind a router, for tests that move slots step by step. Group N
@@ -228,7 +230,12 @@ public final class MovingCluster implements NodeConnections {
   public NodeChannel to(int node) {
     return new NodeChannel() {
       @Override
-      public void command(int group, ByteString body, int timeoutMillis, Consumer<Reply> onReply) {
+      public void command(
+          int group,
+          ByteString body,
+          @Nullable BackgroundKind background,
+          int timeoutMillis,
+          Consumer<Reply> onReply) {
         travel(
             group,
             onReply,
@@ -245,6 +252,7 @@ public final class MovingCluster implements NodeConnections {
           ByteString body,
           ReadConsistency consistency,
           long minIndex,
+          @Nullable BackgroundKind background,
           int timeoutMillis,
           Consumer<Reply> onReply) {
         read(group, body, minIndex, timeoutMillis, onReply);

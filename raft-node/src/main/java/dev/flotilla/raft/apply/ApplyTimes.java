@@ -1,10 +1,10 @@
 package dev.flotilla.raft.apply;
 
-import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.common.task.NodeBudget;
 import dev.flotilla.raft.DurationStat;
 import dev.flotilla.raft.fsm.CommittedEntry;
+import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.ClientCall;
 import dev.flotilla.raft.request.PendingProposals.Proposal;
 import java.util.List;
@@ -34,32 +34,26 @@ record ApplyTimes(NodeBudget budget, DurationStat clientDelay, StepCosts costs) 
     for (CommittedEntry entry : entries) {
       if (step != null && step.index() == entry.index()) {
         background = step.kind();
-      } else if (proposals.isEmpty() && isCleanup(handle, entry)) {
-        budget.recordFollowedStep(BackgroundKind.CLEANUP);
+      } else if (!entry.fromClients() && proposals.isEmpty()) {
+        // The log has no kinds, but a follower's state machine schedules what its leader's does.
+        handle.publishedWake.map(Wake::background).ifPresent(budget::recordFollowedStep);
       }
     }
     int clientCommands = 0;
+    int steps = background == null ? 0 : 1;
     for (Proposal proposal : proposals) {
       onDequeued(proposal.calls().getFirst(), startedNanos);
       for (ClientCall call : proposal.calls()) {
         background = call.background() == null ? background : call.background();
         clientCommands += call.background() == null ? 1 : 0;
+        steps += call.background() == null ? 0 : 1;
       }
     }
     long nanos = endedNanos - startedNanos;
     if (background == null) {
       costs.onCommandsAlone(nanos, clientCommands);
     } else {
-      budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands));
+      budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands) / steps, 0);
     }
-  }
-
-  /** Only cleanup is charged to followers, because only it runs in all groups at the same time. */
-  private static boolean isCleanup(StateMachineHandle handle, CommittedEntry entry) {
-    return !entry.fromClients()
-        && entry.commands().size() == 1
-        && handle.machine.backgroundKind(
-                UnsafeByteOperations.unsafeWrap(entry.commands().getFirst()), /* isCommand= */ true)
-            == BackgroundKind.CLEANUP;
   }
 }

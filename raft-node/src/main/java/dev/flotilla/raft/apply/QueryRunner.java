@@ -108,7 +108,7 @@ final class QueryRunner {
     }
     long startedNanos = clock.nanoTime();
     byte[] result = call.runQuery(handle.machine, time);
-    times.budget().recordStep(background, clock.nanoTime() - startedNanos);
+    times.budget().recordStep(background, clock.nanoTime() - startedNanos, result.length);
     return result;
   }
 

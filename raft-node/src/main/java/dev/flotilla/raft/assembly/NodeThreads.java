@@ -47,7 +47,7 @@ final class NodeThreads {
     this.env = env;
     this.runtime = runtime;
     this.files = files;
-    runtime.budget().expectColdCode();
+
     String name = options.name();
     runtime.loop().setWakeUp(addThread(name + "-loop", runtime.loop()::pass, fatal)::wake);
     List<? extends ApplyExecutor.Worker> workers = runtime.applier().workers();

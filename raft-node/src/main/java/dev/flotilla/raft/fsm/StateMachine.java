@@ -1,11 +1,9 @@
 package dev.flotilla.raft.fsm;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.common.task.BackgroundKind;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A replicated state machine. The state is a deterministic function of the log: replicas that
@@ -88,15 +86,6 @@ public interface StateMachine extends AutoCloseable {
    */
   default Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
     return Optional.empty();
-  }
-
-  /**
-   * Returns the kind of background work to which a command or query belongs, or null if it is a
-   * client's ordinary request. The leader holds such a step back while clients are waiting. Depends
-   * on nothing but the request; called for every request, from any thread.
-   */
-  default @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
-    return null;
   }
 
   /**

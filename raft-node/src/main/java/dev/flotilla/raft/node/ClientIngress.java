@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -92,6 +93,7 @@ final class ClientIngress {
     for (Request request : batch.getRequestsList()) {
       ClientCall call = newCall(channel, request, nowNanos);
       call.onQueued(nowNanos);
+      call.setBackground(BackgroundKind.labelled(request.getBackground()));
       if (internal) {
         call.markInternal();
       }

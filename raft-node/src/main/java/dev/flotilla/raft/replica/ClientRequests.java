@@ -145,14 +145,22 @@ final class ClientRequests {
 
   void add(ClientCall call) {
     call.onDequeued(context.nowNanos, context.syncedNanos);
-    BackgroundKind kind =
-        stateMachine.backgroundKind(call.body(), call.kind() == ClientCall.Kind.COMMAND);
-    call.setBackground(kind);
-    long waitNanos = kind != null && leading ? reserveStep(kind, /* debt= */ 0) : 0;
+    BackgroundKind kind = call.background();
+    long waitNanos = kind != null && serves(call) ? reserveStep(kind) : 0;
     if (waitNanos > 0) {
       heldSteps.add(
           new HeldStep(call, Math.min(context.nowNanos + waitNanos, call.deadlineNanos())));
-    } else if (call.kind() != ClientCall.Kind.COMMAND
+    } else {
+      admitUnlessLagging(call);
+    }
+  }
+
+  private boolean serves(ClientCall call) {
+    return leading || call.kind() == ClientCall.Kind.STALE_QUERY;
+  }
+
+  private void admitUnlessLagging(ClientCall call) {
+    if (call.kind() != ClientCall.Kind.COMMAND
         || call.isInternal()
         || !mayHoldCommands()
         || !backpressure.holds(call)) {
@@ -166,9 +174,9 @@ final class ClientRequests {
   }
 
   /** Returns the nanoseconds until a background step may be proposed. */
-  long reserveStep(BackgroundKind kind, double debt) {
-    double urgency = kind.freesSpace() && context.disk.isLow(context.nowNanos) ? 1 : debt;
-    return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), urgency);
+  long reserveStep(BackgroundKind kind) {
+    boolean isUrgent = kind.freesSpace() && context.disk.isLow(context.nowNanos);
+    return context.budget.reserveStep(kind, context.leastBackgroundShare(voters.get()), isUrgent);
   }
 
   /** Admits the held requests whose time has come, and returns whether there were any. */
@@ -180,9 +188,9 @@ final class ClientRequests {
   private boolean releaseDueSteps() {
     return !heldSteps.isEmpty()
         && heldSteps.removeIf(step -> {
-          boolean isDue = !leading || context.nowNanos - step.dueNanos >= 0;
+          boolean isDue = !serves(step.call) || context.nowNanos - step.dueNanos >= 0;
           if (isDue) {
-            admit(step.call);
+            admitUnlessLagging(step.call);
           }
           return isDue;
         });
@@ -195,7 +203,7 @@ final class ClientRequests {
       return;
     }
     ClientCall.Kind kind = call.kind();
-    if (!leading && kind != ClientCall.Kind.STALE_QUERY) {
+    if (!serves(call)) {
       refuse(call, ErrorCode.ERROR_CODE_NOT_LEADER, "not the leader");
       return;
     }
@@ -415,7 +423,8 @@ final class ClientRequests {
   long nextDeadlineNanos() {
     long deadline = Math.min(proposals.nextDeadlineNanos(), reads.nextDeadlineNanos());
     for (int i = 0; i < heldSteps.size(); i++) {
-      deadline = Math.min(deadline, leading ? heldSteps.get(i).dueNanos : context.nowNanos);
+      HeldStep step = heldSteps.get(i);
+      deadline = Math.min(deadline, serves(step.call) ? step.dueNanos : context.nowNanos);
     }
     return Math.min(deadline, backpressure.nextDeadlineNanos());
   }

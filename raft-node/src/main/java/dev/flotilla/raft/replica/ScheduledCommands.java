@@ -5,13 +5,14 @@ import com.google.protobuf.UnsafeByteOperations;
 import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.apply.StateMachineHandle;
 import dev.flotilla.raft.core.Input;
+import dev.flotilla.raft.fsm.Wake;
 import dev.flotilla.raft.request.CommandFrame;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /** Proposes the commands that a state machine has scheduled, by a {@link WakeSchedule}. */
 public final class ScheduledCommands {
-  final WakeSchedule schedule = new WakeSchedule(this::reserve);
+  final WakeSchedule schedule;
   private final ReplicaContext context;
   private final Replica replica;
   private final StateMachineHandle stateMachine;
@@ -31,35 +32,27 @@ public final class ScheduledCommands {
     this.stateMachine = stateMachine;
     this.requests = requests;
     this.leaderClock = leaderClock;
-  }
-
-  private @Nullable BackgroundKind kindOf(byte[] command) {
-    return stateMachine.machine.backgroundKind(UnsafeByteOperations.unsafeWrap(command), true);
-  }
-
-  private long reserve(byte[] command, double debt) {
-    BackgroundKind kind = kindOf(command);
-    return kind == null ? 0 : requests.reserveStep(kind, debt);
+    this.schedule = new WakeSchedule(requests::reserveStep);
   }
 
   public void proposeIfDue() {
     if (!replica.mayProposeScheduled()) {
       return;
     }
-    Optional<byte[]> command = schedule.dueCommand(context.nowNanos, leaderClock.millis());
-    if (command.isEmpty()) {
+    Optional<Wake> due = schedule.dueCommand(context.nowNanos, leaderClock.millis());
+    if (due.isEmpty()) {
       return;
     }
-    ByteString bytes = UnsafeByteOperations.unsafeWrap(command.get());
+    byte[] command = due.get().command();
+    ByteString bytes = UnsafeByteOperations.unsafeWrap(command);
     if (requests.lacksSpaceFor(bytes)) {
       schedule.onRefused(context.nowNanos);
       return;
     }
     proposalId = requests.nextId();
-    proposedKind = kindOf(command.get());
+    proposedKind = due.get().background();
     replica.step(
-        new Input.Propose(
-            proposalId, leaderClock.millis(), CommandFrame.encodeInternal(command.get())));
+        new Input.Propose(proposalId, leaderClock.millis(), CommandFrame.encodeInternal(command)));
   }
 
   boolean hasProposed(long id) {

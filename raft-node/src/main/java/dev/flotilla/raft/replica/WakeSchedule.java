@@ -1,9 +1,10 @@
 package dev.flotilla.raft.replica;
 
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.Arrays;
 import java.util.Optional;
-import java.util.OptionalLong;
+import java.util.function.ToLongFunction;
 
 /**
  * Decides when a leader proposes a {@link Wake}. Only one is in flight at a time; the next follows
@@ -19,18 +20,11 @@ final class WakeSchedule {
   /** The pause before a command is repeated, so that a faulty state machine cannot fill the log. */
   private static final long REPEAT_NANOS = 1_000_000_000L;
 
-  /** The age of a backlog at which its debt is 1. */
-  static final long FULL_DEBT_NANOS = 600_000_000_000L;
-
-  /** Holds back background work. */
-  interface Pacer {
-    /** Reserves the time for a command, and returns the nanoseconds until it may be proposed. */
-    long reserve(byte[] command, double debt);
-  }
-
   private static final long NANOS_PER_MILLI = 1_000_000L;
 
-  private final Pacer pacer;
+  /** Reserves the time for a step, and returns the nanoseconds until it may be proposed. */
+  private final ToLongFunction<BackgroundKind> pacer;
+
   private Optional<Wake> scheduled = Optional.empty();
 
   /** Index of the proposed command, or 0 if none is in flight. */
@@ -41,10 +35,7 @@ final class WakeSchedule {
   /** Whether the next proposal has its reservation. */
   private boolean isReserved;
 
-  /** Since when each command was followed by one that was due at once, or empty. */
-  private OptionalLong backlogSinceNanos = OptionalLong.empty();
-
-  WakeSchedule(Pacer pacer) {
+  WakeSchedule(ToLongFunction<BackgroundKind> pacer) {
     this.pacer = pacer;
   }
 
@@ -54,11 +45,6 @@ final class WakeSchedule {
       notBeforeNanos = nowNanos + (same(scheduled, wake) ? REPEAT_NANOS : 0);
     }
     scheduled = wake;
-    if (wake.isEmpty() || wake.get().atMillis() != 0) {
-      backlogSinceNanos = OptionalLong.empty();
-    } else if (backlogSinceNanos.isEmpty()) {
-      backlogSinceNanos = OptionalLong.of(nowNanos);
-    }
   }
 
   /** Called after a role change, because earlier proposals may be lost. */
@@ -69,7 +55,7 @@ final class WakeSchedule {
   }
 
   /** Returns the command to propose now, if one is due. */
-  Optional<byte[]> dueCommand(long nowNanos, long groupMillis) {
+  Optional<Wake> dueCommand(long nowNanos, long groupMillis) {
     if (scheduled.isEmpty() || proposedIndex != 0 || nowNanos < notBeforeNanos) {
       return Optional.empty();
     }
@@ -77,13 +63,11 @@ final class WakeSchedule {
     if (wake.atMillis() > groupMillis) {
       return Optional.empty();
     }
-    if (!isReserved) {
+    if (!isReserved && wake.background() instanceof BackgroundKind kind) {
       isReserved = true;
-      double ageNanos = (double) (nowNanos - backlogSinceNanos.orElse(nowNanos));
-      notBeforeNanos =
-          nowNanos + pacer.reserve(wake.command(), Math.min(1, ageNanos / FULL_DEBT_NANOS));
+      notBeforeNanos = nowNanos + pacer.applyAsLong(kind);
     }
-    return nowNanos < notBeforeNanos ? Optional.empty() : Optional.of(wake.command());
+    return nowNanos < notBeforeNanos ? Optional.empty() : scheduled;
   }
 
   void onProposed(long index) {

@@ -125,7 +125,7 @@ public final class ClientCall {
    * query should wait for it. {@code onLoaded} runs on any thread when the wait is over.
    */
   public boolean awaitsPrefetch(StateMachine machine, Runnable onLoaded) {
-    if (prefetch == null && (machine.readsAreSlow() || background == BackgroundKind.MOVE)) {
+    if (prefetch == null && (machine.readsAreSlow() || background != null)) {
       prefetch = machine.prefetchQuery(body().toByteArray(), kind == Kind.ROLL_CALL);
       if (!prefetch.isDone()) {
         var _ = prefetch.whenComplete((_, _) -> onLoaded.run());

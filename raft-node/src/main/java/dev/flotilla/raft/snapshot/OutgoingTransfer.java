@@ -303,10 +303,7 @@ final class OutgoingTransfer implements AutoCloseable {
       lastSentNanos = nowNanos;
       context.rateLimiter().take(data.size());
       long maxDelayNanos = data.size() * 1_000_000_000L / MIN_BYTES_PER_SECOND;
-      long delayNanos =
-          Math.max(
-              context.backgroundBudget().spend(0, data.size()),
-              NodeBudget.receiverWaitNanos(data.size(), receiversShare));
+      long delayNanos = context.backgroundBudget().spend(0, data.size(), receiversShare);
       throttledUntilNanos = nowNanos + Math.min(delayNanos, maxDelayNanos);
       inFlight.addLast(new SentChunk(next, nowNanos, inFlight.size() + 1));
       next = new Position(next.file(), next.offset() + data.size()).skipComplete(manifest);

@@ -3,6 +3,7 @@ package dev.flotilla.raft.replica;
 import static java.util.concurrent.TimeUnit.MILLISECONDS;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.raft.fsm.Wake;
 import java.util.ArrayList;
 import java.util.List;
@@ -11,11 +12,11 @@ import org.junit.jupiter.api.Test;
 
 /** The leader holds the state machine's background commands back for as long as its budget says. */
 class WakeScheduleTest {
-  private final List<Double> debts = new ArrayList<>();
+  private final List<BackgroundKind> reserved = new ArrayList<>();
   private long waitNanos;
   private final WakeSchedule schedule =
-      new WakeSchedule((_, debt) -> {
-        debts.add(debt);
+      new WakeSchedule(kind -> {
+        reserved.add(kind);
         return waitNanos;
       });
   private long nowNanos = MILLISECONDS.toNanos(1_000);
@@ -23,7 +24,10 @@ class WakeScheduleTest {
   /** Applies the command at this index, after which a different one is due at the given time. */
   private void apply(int index, long nextMillis) {
     schedule.onProposed(index);
-    schedule.update(Optional.of(new Wake(nextMillis, new byte[] {(byte) index})), index, nowNanos);
+    schedule.update(
+        Optional.of(new Wake(nextMillis, new byte[] {(byte) index}, BackgroundKind.CLEANUP)),
+        index,
+        nowNanos);
   }
 
   @Test
@@ -35,7 +39,7 @@ class WakeScheduleTest {
     assertThat(schedule.nextDeadlineNanos(nowNanos, 0)).isEqualTo(nowNanos + waitNanos);
     assertThat(schedule.dueCommand(nowNanos + waitNanos - 1, 0)).isEmpty();
     assertThat(schedule.dueCommand(nowNanos + waitNanos, 0)).isPresent();
-    assertThat(debts).hasSize(1);
+    assertThat(reserved).containsExactly(BackgroundKind.CLEANUP);
   }
 
   @Test
@@ -43,17 +47,13 @@ class WakeScheduleTest {
     apply(1, 500);
 
     assertThat(schedule.dueCommand(nowNanos, 499)).isEmpty();
-    assertThat(debts).isEmpty();
+    assertThat(reserved).isEmpty();
   }
 
   @Test
-  void theDebtGrowsWithTheAgeOfABacklogAndEndsWithIt() {
-    for (int index = 1; index <= 5; index++) {
-      apply(index, index == 5 ? 500 : 0);
-      assertThat(schedule.dueCommand(nowNanos, 500)).isPresent();
-      nowNanos += WakeSchedule.FULL_DEBT_NANOS / 2;
-    }
-
-    assertThat(debts).containsExactly(0.0, 0.5, 1.0, 1.0, 0.0);
+  void aCommandWithoutAKindIsNotHeldBack() {
+    waitNanos = MILLISECONDS.toNanos(7);
+    schedule.update(Optional.of(new Wake(0, new byte[1])), 0, nowNanos);
+    assertThat(schedule.dueCommand(nowNanos, 0)).isPresent();
   }
 }

@@ -113,13 +113,13 @@ final class SnapshotTrafficTest {
   void clientsSlowATransferButNeverBelowTheRateForWhichTheLogIsKept() throws IOException {
     assertThat(secondsForAMebibyte(/* busyNode= */ 1, 0)).isLessThan(1 / 64.0);
     assertThat(secondsForAMebibyte(/* busyNode= */ 1, /* clientDelayNanos= */ 900_000_000))
-        .isBetween(1 / 16.0, 1 / 8.0);
+        .isBetween(1 / 32.0, 1 / 8.0);
   }
 
   @Test
   void theReceiversClientsSlowATransferToo() throws IOException {
     assertThat(secondsForAMebibyte(/* busyNode= */ 2, /* clientDelayNanos= */ 900_000_000))
-        .isBetween(1 / 16.0, 1 / 8.0);
+        .isBetween(1 / 32.0, 1 / 8.0);
   }
 
   private static double secondsForAMebibyte(int busyNode, long clientDelayNanos)

@@ -12,6 +12,7 @@ import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Check;
 import dev.flotilla.proto.kv.v1.Command;
@@ -252,7 +253,8 @@ public final class LargeAttempt {
   private StepRequest request(Snapshot.Builder read, int slot) {
     requireLocks();
     // Naming this attempt as the owner lets it read the keys that it has locked.
-    return StepRequest.of(read.setOwner(id).setLoose(true), slot, /* largeAnswer= */ true);
+    return StepRequest.of(read.setOwner(id).setLoose(true), slot, /* largeAnswer= */ true)
+        .withBackground(BackgroundKind.LARGE_COMMAND);
   }
 
   private void requireLocks() {
@@ -362,7 +364,7 @@ public final class LargeAttempt {
           headers.putIfAbsent(Slots.of(key), 0L);
           lock.addOps(Command.newBuilder().setCheck(Check.newBuilder().setKey(key)));
         }
-        return request(lock, slot);
+        return request(lock, slot).withBackground(BackgroundKind.LARGE_COMMAND);
       }
 
       @Override
@@ -449,7 +451,7 @@ public final class LargeAttempt {
         }
         LargeStep.Builder stage = message(LargeStep.Kind.KIND_STAGE);
         puts.values().forEach(stage::addOps);
-        return request(stage, slot);
+        return request(stage, slot).withBackground(BackgroundKind.LARGE_COMMAND);
       }
     }.send(pages);
   }
@@ -471,7 +473,7 @@ public final class LargeAttempt {
       StepRequest step(List<Write> chunk, int slot) {
         LargeStep.Builder prepare = message(LargeStep.Kind.KIND_PREPARE);
         chunk.forEach(write -> prepare.addOps(write.op.get()));
-        return request(prepare, slot);
+        return request(prepare, slot).withBackground(BackgroundKind.LARGE_COMMAND);
       }
     }.send(writes);
   }

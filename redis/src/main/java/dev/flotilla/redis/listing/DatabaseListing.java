@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.scan.MergingScan;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.KeyPatterns;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
 import dev.flotilla.proto.kv.v1.DatabaseCount;
 import dev.flotilla.proto.kv.v1.KeyPattern;
@@ -346,6 +347,8 @@ public final class DatabaseListing {
           query.type == null
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, /* withValues= */ false);
+      // Pages without a snapshot belong to a short call, or to one whose lock holds up writers.
+      request = request.withBackground(snapshot == 0 ? null : BackgroundKind.LARGE_COMMAND);
       long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
           scan.page(request.withInfix(infix).withAsOf(snapshot), options(retryPolicy), skipNanos),

@@ -48,7 +48,8 @@ class InternalKeysTest {
             /* namesOnly= */ true,
             ByteString.EMPTY,
             null,
-            /* asOf= */ 0);
+            /* asOf= */ 0,
+            null);
     CompletableFuture<KvAnswer> page = redis.balancer().router.execute(scan, CallOptions.DEFAULT);
     redis.advance(Duration.ofMillis(100));
     return ((KvAnswer.Keys) page.resultNow()).keys().stream().map(KvAnswer.Key::name);

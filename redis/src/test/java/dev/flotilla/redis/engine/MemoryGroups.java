@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.KvOptions;
 import dev.flotilla.kv.KvSettings;
 import dev.flotilla.kv.KvStateMachine;
@@ -59,6 +60,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /** Three groups, each a real state machine without Raft. Node n leads group n. */
 public final class MemoryGroups implements NodeConnections, NodeConnections.NodeChannel {
@@ -344,7 +346,12 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
   }
 
   @Override
-  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+  public void command(
+      int group,
+      ByteString command,
+      @Nullable BackgroundKind background,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
     if (troubles[group] == Trouble.COMMANDS_DELAYED) {
       delayed.add(() -> execute(group, command.toByteArray()));
       return;
@@ -402,6 +409,7 @@ public final class MemoryGroups implements NodeConnections, NodeConnections.Node
       ByteString query,
       ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     Runnable answer =

@@ -250,7 +250,8 @@ final class BackupSourceService extends BackupSourceGrpc.BackupSourceImplBase {
     return startOnFileThread(() -> {
       long startNanos = clock.nanoTime();
       T result = work.call();
-      long delayNanos = budget.spend(clock.nanoTime() - startNanos, sentBytes);
+      long delayNanos =
+          budget.spend(clock.nanoTime() - startNanos, sentBytes, /* receiversShare= */ 1);
       return delayNanos == 0
           ? CompletableFuture.completedFuture(result)
           : CompletableFuture.supplyAsync(

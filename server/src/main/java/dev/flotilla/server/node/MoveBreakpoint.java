@@ -2,12 +2,14 @@ package dev.flotilla.server.node;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.kv.v1.MoveCommand;
 import java.util.List;
 import java.util.Locale;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A fault injection hook that pauses moves at a chosen protocol step, so that a test can kill a
@@ -63,17 +65,18 @@ final class MoveBreakpoint {
 
       @Override
       public CompletableFuture<ByteString> command(
-          int group, ByteString command, long timeoutNanos) {
+          int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
         String reached = stepOf(command);
         String next = reached.equals("seal") ? "decide" : "none";
         return awaitRelease(reached, group)
-            .thenCompose(_ -> groups.command(group, command, timeoutNanos))
+            .thenCompose(_ -> groups.command(group, command, background, timeoutNanos))
             .thenCompose(response -> awaitRelease(next, group).thenApply(_ -> response));
       }
 
       @Override
-      public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
-        return groups.query(group, query, timeoutNanos);
+      public CompletableFuture<ByteString> query(
+          int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
+        return groups.query(group, query, background, timeoutNanos);
       }
     };
   }

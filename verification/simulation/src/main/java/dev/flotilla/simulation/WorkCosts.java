@@ -60,9 +60,11 @@ final class WorkCosts {
   /** Returns a write-back cache in front of the store, with a read pool. */
   KvEngine engine(KvEngine store, Executor flushes, int cacheBytes, int scannedPrefix) {
     ReadPool pool = new ReadPool(this::readInParallel, () -> host.clock().nanoTime() + poolNanos);
-    KvEngine disk = intercept(store, this::chargeDisk);
+    KvEngine disk = intercept(KvEngine.class, store, this::chargeDisk);
     return intercept(
-        new WriteBackEngine(disk, flushes, pool, cacheBytes, scannedPrefix), this::chargeCpu);
+        KvEngine.class,
+        new WriteBackEngine(disk, flushes, pool, cacheBytes, scannedPrefix),
+        this::chargeCpu);
   }
 
   private void readInParallel(Runnable task) {
@@ -118,22 +120,22 @@ final class WorkCosts {
     void before(Method method, Object[] arguments);
   }
 
-  private KvEngine intercept(KvEngine engine, Charge charge) {
-    InvocationHandler handler = (_, method, arguments) -> call(engine, charge, method, arguments);
-    return (KvEngine)
-        Proxy.newProxyInstance(
-            KvEngine.class.getClassLoader(), new Class<?>[] {KvEngine.class}, handler);
+  private <T> T intercept(Class<T> type, T target, Charge charge) {
+    InvocationHandler handler = (_, method, arguments) -> call(target, charge, method, arguments);
+    return type.cast(Proxy.newProxyInstance(type.getClassLoader(), new Class<?>[] {type}, handler));
   }
 
   private @Nullable Object call(
-      KvEngine engine, Charge charge, Method method, Object @Nullable [] arguments)
-      throws Throwable {
+      Object target, Charge charge, Method method, Object @Nullable [] arguments) throws Throwable {
     boolean isNodesWork = host.isInPass() && !host.world().isChecking();
     if (arguments != null && (isNodesWork || method.getName().equals("warm"))) {
       charge.before(method, arguments);
     }
     try {
-      return method.invoke(engine, arguments);
+      Object result = method.invoke(target, arguments);
+      return result instanceof KvEngine.Snapshot snapshot
+          ? intercept(KvEngine.Snapshot.class, snapshot, charge)
+          : result;
     } catch (InvocationTargetException e) {
       throw e.getTargetException();
     }

@@ -107,7 +107,7 @@ public final class AdminWorkRuns {
   /**
    * Returns a cluster with many keys in the first slot that {@link #startMove} takes from group 1.
    */
-  private static BystanderCluster withFullSlot(long seed) {
+  static BystanderCluster withFullSlot(long seed) {
     return withFullSlot(seed, USUAL, MOVED_KEYS);
   }
 
@@ -131,7 +131,7 @@ public final class AdminWorkRuns {
   }
 
   /** Doubles the weight of group 3. The result tells whether group 1 has deleted the full slot. */
-  private static BooleanSupplier startMove(BystanderCluster cluster) {
+  static BooleanSupplier startMove(BystanderCluster cluster) {
     RouterProcess process = cluster.world.balancers().getFirst().process();
     ClusterOperations operations =
         new ClusterOperations(
@@ -220,6 +220,10 @@ public final class AdminWorkRuns {
    * each chunk suspends its sender, as on a machine with one core. The receiver pays nothing.
    */
   public static void snapshotTransfer(long seed) {
+    sendSnapshot(seed).requireMeanAndP99(40, 200);
+  }
+
+  static SimulatedBystander sendSnapshot(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
     Host returning = killAndLeaveBehind(cluster);
     long[] busyUntilNanos = {0};
@@ -234,9 +238,7 @@ public final class AdminWorkRuns {
     long index = cluster.world.leaderStatus(1).lastIndex();
     returning.start();
     cluster.runUntil("a snapshot is sent", () -> busyUntilNanos[0] > 0);
-    bystander
-        .stopWhen(() -> returning.stateMachine(1).applied().index() >= index, 1_500)
-        .requireMeanAndP99(40, 200);
+    return bystander.stopWhen(() -> returning.stateMachine(1).applied().index() >= index, 1_500);
   }
 
   /**

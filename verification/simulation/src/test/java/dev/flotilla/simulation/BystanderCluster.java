@@ -156,7 +156,7 @@ public final class BystanderCluster {
       ByteString command = request.getCommand();
       if (IDS.contains(request.getGroup())
           && isAwaited.test(command.toByteArray())
-          && world.host(1).stateMachine(1).backgroundKind(command, /* isCommand= */ true) != null) {
+          && !request.getBackground().isEmpty()) {
         world.report(
             new Violation("clients do not notice maintenance", "an awaited step is paced"));
       }

@@ -41,6 +41,10 @@ public final class CatchUpRuns {
 
   /** Each entry that the leader reads from its disk suspends it. */
   public static void besideBystander(long seed) {
+    returnBesideBystander(seed).requirePercentile(99, 60);
+  }
+
+  static SimulatedBystander returnBesideBystander(long seed) {
     CatchUpRuns run = new CatchUpRuns(seed, UNCACHED_BYTES);
     long firstCached = run.leadersLastIndex() - run.keys.size() + UNCACHED_BYTES / VALUE_BYTES;
     long[] busyUntilNanos = {0};
@@ -57,7 +61,7 @@ public final class CatchUpRuns {
             .startAndWarmUp(SimulatedBystander.USUAL_PER_SECOND);
     long index = run.leadersLastIndex();
     run.returning.start();
-    bystander.stopWhen(() -> run.hasApplied(index), 1_500).requirePercentile(99, 60);
+    return bystander.stopWhen(() -> run.hasApplied(index), 1_500);
   }
 
   /**

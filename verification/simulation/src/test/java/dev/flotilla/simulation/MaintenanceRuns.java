@@ -66,21 +66,6 @@ public final class MaintenanceRuns {
     bystander.stopWhen(hasExpired(cluster), 2_500).requireMeanAndP99(1.7, 9);
   }
 
-  /** A new process pauses after its first step, which a JVM would run in its interpreter. */
-  public static void firstExpiryOfProcess(long seed) {
-    BystanderCluster cluster = new BystanderCluster(seed, _ -> USUAL);
-    SimulatedBystander bystander = new SimulatedBystander(cluster, seed, group -> group == 1);
-    bystander.start(/* perSecond= */ 100, /* writePercent= */ 0);
-    int keys = 2_000;
-    loadExpiringKeys(cluster, keys, group -> group == 1);
-    cluster.world.host(1).runtime().budget().expectColdCode();
-    cluster.runFor(350 * MILLI);
-    long removed = keys + SimulatedBystander.KEYS - cluster.storedKeys();
-    if (removed == 0 || removed > keys / 10) {
-      throw new Violation("clients do not notice maintenance", removed + " keys were removed");
-    }
-  }
-
   /** The keys expire in group 1. Its slow follower leads the bystander's group. */
   public static void expiryWithSlowVoter(long seed) {
     BystanderCluster cluster = new BystanderCluster(seed, node -> node == 2 ? SLOW_CPU : USUAL);

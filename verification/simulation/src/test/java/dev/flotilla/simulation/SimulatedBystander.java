@@ -28,6 +28,7 @@ public final class SimulatedBystander {
   private final SplittableRandom random;
   private final List<Long> latencies = new ArrayList<>();
   private long startNanos;
+  private long stopNanos;
   private boolean isStopped;
 
   /** Writes the bystander's keys to the chosen groups. */
@@ -80,19 +81,30 @@ public final class SimulatedBystander {
 
   SimulatedBystander stop() {
     isStopped = true;
+    stopNanos = cluster.now();
     cluster.runFor(1_000 * MILLI);
     latencies.sort(null);
     return this;
   }
 
+  long measuredNanos() {
+    return stopNanos - startNanos;
+  }
+
+  long meanNanos() {
+    return latencies.stream().mapToLong(Long::longValue).sum() / latencies.size();
+  }
+
+  long percentileNanos(int percentile) {
+    return latencies.get(latencies.size() * percentile / 100);
+  }
+
   public void requireMeanAndP99(double meanMillis, double p99Millis) {
-    long sum = latencies.stream().mapToLong(Long::longValue).sum();
-    requireAtMost("the bystander's mean", sum / latencies.size(), meanMillis);
+    requireAtMost("the bystander's mean", meanNanos(), meanMillis);
     requirePercentile(99, p99Millis);
   }
 
   void requirePercentile(int percentile, double limitMillis) {
-    long nanos = latencies.get(latencies.size() * percentile / 100);
-    requireAtMost("the bystander's p" + percentile, nanos, limitMillis);
+    requireAtMost("the bystander's p" + percentile, percentileNanos(percentile), limitMillis);
   }
 }

@@ -507,6 +507,7 @@ public final class RollCalls {
             request,
             ReadConsistency.READ_CONSISTENCY_ROLL_CALL,
             0,
+            /* background= */ null,
             timeoutMillis,
             reply -> loop.timer().runSoon(() -> onReply.accept(reply)));
   }

@@ -37,6 +37,9 @@ final class BatchCall {
    */
   static final int MAX_WRITES = 256;
 
+  /** The same for background work, of which a step should take about two milliseconds. */
+  static final int MAX_BACKGROUND_WRITES = 64;
+
   /** The limit on a batch's keys and values. A larger write is sent individually. */
   static final int MAX_BYTES = 64 << 10;
 
@@ -111,7 +114,8 @@ final class BatchCall {
     boolean canAdd(KvRequest.Write write) {
       return write.combinable()
           && writes.getFirst().combinable()
-          && writes.size() < MAX_WRITES
+          && write.background() == writes.getFirst().background()
+          && writes.size() < (write.background() == null ? MAX_WRITES : MAX_BACKGROUND_WRITES)
           && (long) bytes + sizeOf(write) <= MAX_BYTES;
     }
 

@@ -198,12 +198,13 @@ final class RouteCall<A extends GroupAnswer> {
     }
   }
 
-  /** A large answer, a long poll or a lagging replica may take long in a healthy group. */
+  /** A large answer, a long poll, a paced step or a stale read may take long in a healthy group. */
   private synchronized void beginWaitForGroup() {
     if (!done
         && groupWait == null
         && !isStaleRead()
         && !request.largeAnswer()
+        && request.background() == null
         && request.op() != Op.MVCC_WATCH) {
       groupWait = group.liveness.await(request.isWrite());
     }
@@ -282,10 +283,16 @@ final class RouteCall<A extends GroupAnswer> {
             : router.nodes.to(leader.node());
     Consumer<Reply> onReply = reply -> onReply(sent, group, leader, reply);
     if (request.isWrite()) {
-      channel.command(group.id, body, timeoutMillis, onReply);
+      channel.command(group.id, body, request.background(), timeoutMillis, onReply);
     } else {
       channel.query(
-          group.id, body, request.wireConsistency(), request.minIndex(), timeoutMillis, onReply);
+          group.id,
+          body,
+          request.wireConsistency(),
+          request.minIndex(),
+          request.background(),
+          timeoutMillis,
+          onReply);
     }
   }
 

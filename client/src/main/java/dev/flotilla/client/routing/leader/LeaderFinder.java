@@ -157,6 +157,7 @@ public final class LeaderFinder {
                 PROBE,
                 ReadConsistency.READ_CONSISTENCY_LINEARIZABLE,
                 0,
+                /* background= */ null,
                 REPLY_TIMEOUT_MILLIS,
                 reply -> onReply(member, reply));
       }

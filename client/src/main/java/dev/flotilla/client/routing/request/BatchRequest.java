@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Batch;
 import dev.flotilla.proto.kv.v1.Command;
@@ -33,6 +34,11 @@ public record BatchRequest(List<KvRequest.Write> writes, int sessionSlot, int by
   @Override
   public Op op() {
     return Op.BATCH;
+  }
+
+  @Override
+  public @Nullable BackgroundKind background() {
+    return writes.getFirst().background();
   }
 
   @Override

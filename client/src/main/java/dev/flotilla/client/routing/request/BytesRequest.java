@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Reply;
 import org.jspecify.annotations.Nullable;
 
@@ -17,6 +18,11 @@ public record BytesRequest(RawRequest request) implements GroupRequest<RawAnswer
   @Override
   public Op op() {
     return request instanceof RawRequest.Command ? Op.RAW_COMMAND : Op.RAW_QUERY;
+  }
+
+  @Override
+  public @Nullable BackgroundKind background() {
+    return request.background();
   }
 
   @Override

@@ -3,6 +3,7 @@ package dev.flotilla.client.routing.request;
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import java.io.IOException;
@@ -47,6 +48,11 @@ public interface GroupRequest<A extends GroupAnswer> {
       case LEASE -> ReadConsistency.READ_CONSISTENCY_LEASE;
       case STALE -> ReadConsistency.READ_CONSISTENCY_STALE;
     };
+  }
+
+  /** Returns the kind of long work of which this is a step, or null for an ordinary request. */
+  default @Nullable BackgroundKind background() {
+    return null;
   }
 
   /** Returns the log index that a replica must have applied before it answers a stale query. */

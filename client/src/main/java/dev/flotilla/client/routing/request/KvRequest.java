@@ -9,6 +9,7 @@ import dev.flotilla.common.operation.QueryOperation;
 import dev.flotilla.common.operation.TxnLimits;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Claim;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CountKeyspace;
@@ -52,6 +53,11 @@ public sealed interface KvRequest {
     return false;
   }
 
+  /** Returns the kind of long work of which this is a step, or null for an ordinary request. */
+  default @Nullable BackgroundKind background() {
+    return null;
+  }
+
   /** An operation on one key. It is routed by that key, and follows it to another group. */
   sealed interface SingleKey extends KvRequest {
     ByteString key();
@@ -63,9 +69,13 @@ public sealed interface KvRequest {
   }
 
   /** A command on one key, to which the router adds the client id and sequence number. */
-  record Write(Command message) implements SingleKey {
+  record Write(Command message, @Nullable BackgroundKind background) implements SingleKey {
     public Write {
       requireSingleKey(CommandOperation.of(message));
+    }
+
+    public Write(Command message) {
+      this(message, null);
     }
 
     public Write(Command.Builder message) {
@@ -187,7 +197,8 @@ public sealed interface KvRequest {
       int maxValueBytes,
       boolean outcomeOnly,
       Mode mode,
-      @Nullable Claim reservation)
+      @Nullable Claim reservation,
+      @Nullable BackgroundKind background)
       implements KvRequest {
     public enum Mode {
       /** The transaction waits for the router's other transactions on the same keys. */
@@ -207,6 +218,15 @@ public sealed interface KvRequest {
         throw new IllegalArgumentException("maxValueBytes is out of range: " + maxValueBytes);
       }
       ops = List.copyOf(ops);
+    }
+
+    public Txn(
+        List<Command> ops,
+        int maxValueBytes,
+        boolean outcomeOnly,
+        Mode mode,
+        @Nullable Claim reservation) {
+      this(ops, maxValueBytes, outcomeOnly, mode, reservation, null);
     }
 
     public Txn(List<Command> ops, int maxValueBytes, boolean outcomeOnly) {
@@ -258,7 +278,12 @@ public sealed interface KvRequest {
     }
 
     public Txn withMaxValueBytes(int bytes) {
-      return new Txn(ops, bytes, outcomeOnly, mode, reservation);
+      return new Txn(ops, bytes, outcomeOnly, mode, reservation, background);
+    }
+
+    /** The kind applies only while the transaction holds no locks, as within one group. */
+    public Txn withBackground(BackgroundKind kind) {
+      return new Txn(ops, maxValueBytes, outcomeOnly, mode, reservation, kind);
     }
 
     public boolean writes() {
@@ -351,7 +376,8 @@ public sealed interface KvRequest {
       boolean namesOnly,
       ByteString infix,
       @Nullable SlotRun slots,
-      long asOf)
+      long asOf,
+      @Nullable BackgroundKind background)
       implements KvRequest {
     /** The group id of a scan that {@code MergingScan} runs over all groups. */
     public static final int ALL_GROUPS = 0;
@@ -373,7 +399,8 @@ public sealed interface KvRequest {
           /* namesOnly= */ false,
           ByteString.EMPTY,
           null,
-          /* asOf= */ 0);
+          /* asOf= */ 0,
+          null);
     }
 
     /** Creates a request for a page of the key names of all groups. */
@@ -387,16 +414,32 @@ public sealed interface KvRequest {
           /* namesOnly= */ true,
           ByteString.EMPTY,
           null,
-          /* asOf= */ 0);
+          /* asOf= */ 0,
+          null);
     }
 
     public Scan withInfix(ByteString wanted) {
-      return new Scan(group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots, asOf);
+      return new Scan(
+          group, range, limit, maxBytes, maxValueBytes, namesOnly, wanted, slots, asOf, background);
     }
 
     public Scan withAsOf(long snapshot) {
       return new Scan(
-          group, range, limit, maxBytes, maxValueBytes, namesOnly, infix, slots, snapshot);
+          group,
+          range,
+          limit,
+          maxBytes,
+          maxValueBytes,
+          namesOnly,
+          infix,
+          slots,
+          snapshot,
+          background);
+    }
+
+    public Scan withBackground(@Nullable BackgroundKind kind) {
+      return new Scan(
+          group, range, limit, maxBytes, maxValueBytes, namesOnly, infix, slots, asOf, kind);
     }
 
     /** Creates a request to the first slot's group for a page with values, in storage order. */
@@ -415,7 +458,8 @@ public sealed interface KvRequest {
           /* namesOnly= */ false,
           ByteString.EMPTY,
           run,
-          /* asOf= */ 0);
+          /* asOf= */ 0,
+          BackgroundKind.EXPORT);
     }
 
     @Override
@@ -446,6 +490,11 @@ public sealed interface KvRequest {
     @Override
     public Op op() {
       return Op.of(QueryOperation.SIZES);
+    }
+
+    @Override
+    public BackgroundKind background() {
+      return BackgroundKind.SIZE_SCAN;
     }
 
     @Override
@@ -485,6 +534,11 @@ public sealed interface KvRequest {
     @Override
     public Op op() {
       return Op.of(QueryOperation.DUE_KEYS);
+    }
+
+    @Override
+    public BackgroundKind background() {
+      return BackgroundKind.FIELD_EXPIRY;
     }
 
     @Override
@@ -532,6 +586,11 @@ public sealed interface KvRequest {
     @Override
     public Op op() {
       return Op.of(QueryOperation.READ_PIN);
+    }
+
+    @Override
+    public BackgroundKind background() {
+      return BackgroundKind.EXPORT;
     }
 
     @Override

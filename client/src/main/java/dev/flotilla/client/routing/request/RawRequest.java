@@ -2,6 +2,8 @@ package dev.flotilla.client.routing.request;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
+import dev.flotilla.common.task.BackgroundKind;
+import org.jspecify.annotations.Nullable;
 
 /** A request that is already encoded for a group's state machine, and is sent unchanged. */
 public sealed interface RawRequest {
@@ -9,10 +11,26 @@ public sealed interface RawRequest {
 
   ByteString body();
 
+  @Nullable BackgroundKind background();
+
   /** A command that is not deduplicated, and so must be idempotent. */
-  record Command(int group, ByteString body) implements RawRequest {}
+  record Command(int group, ByteString body, @Nullable BackgroundKind background)
+      implements RawRequest {
+    public Command(int group, ByteString body) {
+      this(group, body, null);
+    }
+  }
 
   /** A query, {@code large} if its answer may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}. */
-  record Query(int group, ByteString body, Consistency consistency, boolean large)
-      implements RawRequest {}
+  record Query(
+      int group,
+      ByteString body,
+      Consistency consistency,
+      boolean large,
+      @Nullable BackgroundKind background)
+      implements RawRequest {
+    public Query(int group, ByteString body, Consistency consistency, boolean large) {
+      this(group, body, consistency, large, null);
+    }
+  }
 }

@@ -12,6 +12,7 @@ import dev.flotilla.client.routing.request.KvAnswer.OutcomeCode;
 import dev.flotilla.client.routing.request.KvRequest.Consistency;
 import dev.flotilla.common.operation.UntypedMessages;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -54,6 +55,11 @@ public record SlotRequest(KvRequest request) implements GroupRequest<KvAnswer> {
   @Override
   public Op op() {
     return request.op();
+  }
+
+  @Override
+  public @Nullable BackgroundKind background() {
+    return request.background();
   }
 
   @Override

@@ -5,6 +5,7 @@ import dev.flotilla.client.ring.SlotTable;
 import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.QueryOperation;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -26,14 +27,15 @@ import org.jspecify.annotations.Nullable;
  * @param slot the slot by which the step is routed, which is any of its slots
  * @param largeAnswer whether the response may exceed {@link KvRequest#SMALL_RESPONSE_BYTES}
  */
-public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
+public record StepRequest(
+    Op op, int slot, ByteString body, boolean largeAnswer, @Nullable BackgroundKind background)
     implements GroupRequest<GroupAnswer> {
 
   /** The command must already have its client id and sequence number, if it needs them. */
   public static StepRequest of(Command.Builder command, int slot, boolean largeAnswer) {
     Command built = command.build();
     return new StepRequest(
-        Op.of(CommandOperation.of(built)), slot, built.toByteString(), largeAnswer);
+        Op.of(CommandOperation.of(built)), slot, built.toByteString(), largeAnswer, null);
   }
 
   public static StepRequest of(Snapshot.Builder snapshot, int slot, boolean largeAnswer) {
@@ -43,7 +45,11 @@ public record StepRequest(Op op, int slot, ByteString body, boolean largeAnswer)
   /** The query's result must be in {@code evaluated}. */
   public static StepRequest of(Query query, int slot, boolean largeAnswer) {
     return new StepRequest(
-        Op.of(QueryOperation.of(query)), slot, query.toByteString(), largeAnswer);
+        Op.of(QueryOperation.of(query)), slot, query.toByteString(), largeAnswer, null);
+  }
+
+  public StepRequest withBackground(@Nullable BackgroundKind kind) {
+    return new StepRequest(op, slot, body, largeAnswer, kind);
   }
 
   @Override

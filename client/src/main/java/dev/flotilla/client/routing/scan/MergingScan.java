@@ -231,7 +231,8 @@ public final class MergingScan implements PagedScan {
                 scan.namesOnly(),
                 scan.infix(),
                 null,
-                scan.asOf()),
+                scan.asOf(),
+                scan.background()),
             left);
       }
 

@@ -11,6 +11,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.KvService;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
 import java.util.ArrayList;
@@ -20,7 +21,6 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
-import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,7 +53,6 @@ public final class RangeDelete {
   private final PagedScan scanner;
   private final RouterEnvironment.Ticker ticker;
   private final RouterEnvironment.Timer timer;
-  private IntSupplier bulkLimit = () -> MAX_BATCHED_IN_FLIGHT;
 
   public RangeDelete(
       KvService service,
@@ -70,12 +69,6 @@ public final class RangeDelete {
   public RangeDelete(
       KvService router, RouterEnvironment.Ticker ticker, RouterEnvironment.Timer timer) {
     this(router, new MergingScan(router, ticker, timer), ticker, timer);
-  }
-
-  /** Lowers each group's deletes in flight to a limit that follows the other clients' delay. */
-  public RangeDelete limitedBy(IntSupplier limit) {
-    bulkLimit = limit;
-    return this;
   }
 
   /**
@@ -171,7 +164,8 @@ public final class RangeDelete {
   }
 
   private CompletableFuture<KvAnswer> list(KeyInterval range, int limit, CallOptions options) {
-    return scanner.page(KvRequest.Scan.names(range, limit), options);
+    return scanner.page(
+        KvRequest.Scan.names(range, limit).withBackground(BackgroundKind.BULK_WRITE), options);
   }
 
   /** Delays the end of a step until a watcher has had the time to read its messages. */
@@ -212,9 +206,9 @@ public final class RangeDelete {
       List<KvAnswer.Key> keys, boolean batches, CallOptions options) {
     List<KvRequest.Write> deletes =
         keys.stream()
-            .limit(Math.min(bulkLimit.getAsInt(), batches ? MAX_BATCHED_IN_FLIGHT : MAX_IN_FLIGHT))
+            .limit(batches ? MAX_BATCHED_IN_FLIGHT : MAX_IN_FLIGHT)
             .map(key -> Command.newBuilder().setDelete(Delete.newBuilder().setKey(key.name())))
-            .map(KvRequest.Write::new)
+            .map(delete -> new KvRequest.Write(delete.build(), BackgroundKind.BULK_WRITE))
             .toList();
     List<CompletableFuture<KvAnswer>> answers =
         batches

@@ -15,6 +15,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.common.liveness.Liveness;
 import dev.flotilla.common.slot.KeyHash;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -37,6 +38,7 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** Roll calls whose nodes answer when a test says so. Node 1 leads all groups at first. */
 final class RollScene implements LiveLayout, NodeConnections {
@@ -255,7 +257,12 @@ final class RollScene implements LiveLayout, NodeConnections {
   public NodeChannel to(int node) {
     return new NodeChannel() {
       @Override
-      public void command(int group, ByteString command, int millis, Consumer<Reply> onReply) {
+      public void command(
+          int group,
+          ByteString command,
+          @Nullable BackgroundKind background,
+          int millis,
+          Consumer<Reply> onReply) {
         throw new UnsupportedOperationException();
       }
 
@@ -265,6 +272,7 @@ final class RollScene implements LiveLayout, NodeConnections {
           ByteString query,
           ReadConsistency consistency,
           long minIndex,
+          @Nullable BackgroundKind background,
           int timeoutMillis,
           Consumer<Reply> onReply) {
         assertThat(consistency).isEqualTo(ReadConsistency.READ_CONSISTENCY_ROLL_CALL);

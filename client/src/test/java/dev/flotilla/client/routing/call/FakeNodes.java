@@ -6,6 +6,7 @@ import dev.flotilla.client.routing.GroupView.Leader;
 import dev.flotilla.client.routing.ManualTime;
 import dev.flotilla.client.routing.NodeConnections;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.LeaderHint;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -26,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Nodes without a network: one leader and term per group, nodes that are down, frozen or behind,
@@ -149,7 +151,11 @@ public final class FakeNodes implements NodeConnections {
 
       @Override
       public void command(
-          int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+          int group,
+          ByteString command,
+          @Nullable BackgroundKind background,
+          int timeoutMillis,
+          Consumer<Reply> onReply) {
         send(node, group, command, Kind.COMMAND, timeoutMillis, onReply);
       }
 
@@ -159,6 +165,7 @@ public final class FakeNodes implements NodeConnections {
           ByteString query,
           ReadConsistency consistency,
           long minIndex,
+          @Nullable BackgroundKind background,
           int timeoutMillis,
           Consumer<Reply> onReply) {
         if (!down.contains(node) && minIndex > applied.getOrDefault(node, 0L)) {

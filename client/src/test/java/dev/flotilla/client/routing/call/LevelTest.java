@@ -20,6 +20,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.MvccAnswer;
 import dev.flotilla.client.routing.request.MvccRequest;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ClusterLevel;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -38,6 +39,7 @@ import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -196,7 +198,12 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
   }
 
   @Override
-  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+  public void command(
+      int group,
+      ByteString command,
+      @Nullable BackgroundKind background,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
     throw new AssertionError("only transactions write here");
   }
 
@@ -206,6 +213,7 @@ final class LevelTest implements NodeConnections, NodeConnections.NodeChannel {
       ByteString bytes,
       ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     Query query = parse(bytes);

@@ -14,6 +14,7 @@ import dev.flotilla.client.routing.RouterEnvironment;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.move.MoveListener;
 import dev.flotilla.control.move.MoveOptions;
@@ -242,7 +243,8 @@ final class RecoveryScene implements GroupCalls, StateStore {
   }
 
   @Override
-  public CompletableFuture<ByteString> command(int id, ByteString command, long timeoutNanos) {
+  public CompletableFuture<ByteString> command(
+      int id, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
     return call(
         id,
         true,
@@ -250,7 +252,8 @@ final class RecoveryScene implements GroupCalls, StateStore {
   }
 
   @Override
-  public CompletableFuture<ByteString> query(int id, ByteString query, long timeoutNanos) {
+  public CompletableFuture<ByteString> query(
+      int id, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
     return call(
         id,
         false,

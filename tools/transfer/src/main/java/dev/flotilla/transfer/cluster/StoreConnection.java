@@ -9,6 +9,7 @@ import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.slot.Slots;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the requests of an import or export to a Flotilla cluster. Futures always complete
@@ -46,11 +47,28 @@ public interface StoreConnection {
 
   /** Adapts a client, whose {@code RawClient} sends the requests that its public API lacks. */
   static StoreConnection of(FlotillaClient client) {
+    return of(client, null);
+  }
+
+  /**
+   * Also lets a balancer take an export's pins, unless it refuses. Every writer waits for the lock
+   * under which they are taken, and a tool that has just started would hold it much longer.
+   */
+  static StoreConnection of(FlotillaClient client, @Nullable StoreConnection balancer) {
     RawClient raw = RawClient.of(client);
     return new StoreConnection() {
       @Override
       public CompletableFuture<KvAnswer> send(KvRequest request) {
-        return raw.send(request);
+        if (balancer == null || !(request instanceof KvRequest.Pinning pin && pin.takes())) {
+          return raw.send(request);
+        }
+        return balancer
+            .send(request)
+            .thenCompose(answer ->
+                answer instanceof KvAnswer.Failed failed
+                        && failed.code() != KvAnswer.FailureCode.KEY_LOCKED
+                    ? raw.send(request)
+                    : CompletableFuture.completedFuture(answer));
       }
 
       @Override

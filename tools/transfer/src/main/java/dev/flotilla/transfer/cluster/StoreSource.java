@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.ReadPin;
 import dev.flotilla.redis.dump.CollectionReader;
@@ -94,9 +95,10 @@ public final class StoreSource implements KeySource, AutoCloseable {
       return List.of(cursor ->
           cluster.send(
                   new KvRequest.Scan(
-                      cursor.isEmpty() ? range : range.startingAt(cursor),
-                      PAGE_KEYS,
-                      /* withValues= */ true))
+                          cursor.isEmpty() ? range : range.startingAt(cursor),
+                          PAGE_KEYS,
+                          /* withValues= */ true)
+                      .withBackground(BackgroundKind.EXPORT))
               ::join);
     }
     ReadPin.Builder page =

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.slot.Slots;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
 import dev.flotilla.transfer.SourceKey;
@@ -21,6 +22,7 @@ import java.util.Objects;
 import java.util.Queue;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Gatherers;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -35,6 +37,9 @@ final class WritePipeline {
   private static final int BATCH_KEYS = 1_000;
   private static final int BATCH_BYTES = 1 << 20;
   private static final int MAX_BATCHES_IN_FLIGHT = 4;
+
+  /** A transaction is one step of background work, for which other clients may have to wait. */
+  private static final int TRANSACTION_KEYS = 64;
 
   interface ResponseHandler {
     void accept(SourceKey key, Put put, KvAnswer answer);
@@ -59,7 +64,7 @@ final class WritePipeline {
     KvRequest toRequest() {
       return hasCollectionPages()
           ? new KvRequest.Txn(List.of(command))
-          : new KvRequest.Write(command);
+          : new KvRequest.Write(command, BackgroundKind.BULK_WRITE);
     }
 
     KvAnswer await() {
@@ -118,7 +123,9 @@ final class WritePipeline {
           .add(write);
     }
     sendEach(single);
-    byGroup.values().forEach(this::sendAsTransaction);
+    byGroup.values().stream()
+        .flatMap(writes -> writes.stream().gather(Gatherers.windowFixed(TRANSACTION_KEYS)))
+        .forEach(writes -> sendAsTransaction(new ArrayList<>(writes)));
     inFlight.add(batch);
     batch = new ArrayList<>();
     batchBytes = 0;
@@ -138,7 +145,9 @@ final class WritePipeline {
         Collections.min(writes, Comparator.comparingInt(write -> Slots.of(write.key.name())));
     Collections.swap(writes, 0, writes.indexOf(lowest));
     CompletableFuture<KvAnswer> response =
-        cluster.send(new KvRequest.Txn(writes.stream().map(write -> write.command).toList()));
+        cluster.send(
+            new KvRequest.Txn(writes.stream().map(write -> write.command).toList())
+                .withBackground(BackgroundKind.BULK_WRITE));
     writes.forEach(write -> write.response = response);
   }
 

@@ -13,6 +13,7 @@ import dev.flotilla.client.routing.cache.Lookup;
 import dev.flotilla.client.routing.cache.RollCalls;
 import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.liveness.Liveness;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Leadership;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -122,6 +123,7 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
       ByteString query,
       ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     StateMachine machine = Objects.requireNonNull(groups.get(group));
@@ -139,7 +141,12 @@ final class CacheRestoreCheck implements LiveLayout, NodeConnections, NodeConnec
   }
 
   @Override
-  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+  public void command(
+      int group,
+      ByteString command,
+      @Nullable BackgroundKind background,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
     throw new UnsupportedOperationException("a cache writes nothing");
   }
 

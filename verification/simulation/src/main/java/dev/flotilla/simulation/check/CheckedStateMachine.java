@@ -1,7 +1,6 @@
 package dev.flotilla.simulation.check;
 
 import com.google.protobuf.ByteString;
-import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.kv.KvStateMachine;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Unfinished;
@@ -19,7 +18,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * A decorator that checks the simulator's invariants on the calls to a replica's state machine.
@@ -188,11 +186,6 @@ record CheckedStateMachine(
   }
 
   @Override
-  public @Nullable BackgroundKind backgroundKind(ByteString request, boolean isCommand) {
-    return machine.backgroundKind(request, isCommand);
-  }
-
-  @Override
   public boolean readsAreSlow() {
     return machine.readsAreSlow();
   }
@@ -296,7 +289,7 @@ record CheckedStateMachine(
   /** Pauses for most of each second, because so few flushed keys would be gone before any fault. */
   private Wake postpone(Wake sweep) {
     long resumeMillis = machine.clockMillis() / 1_000 * 1_000 + 900;
-    return new Wake(Math.max(sweep.atMillis(), resumeMillis), sweep.command());
+    return new Wake(Math.max(sweep.atMillis(), resumeMillis), sweep.command(), sweep.background());
   }
 
   @Override

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.control;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.RouterEnvironment;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.RouterGroupCalls;
 import dev.flotilla.control.resolver.LockResolver;
@@ -12,6 +13,7 @@ import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.RouterProcess;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Runs an additional {@link LockResolver}, the component that cleans up abandoned transactions,
@@ -65,7 +67,8 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   }
 
   @Override
-  public CompletableFuture<ByteString> command(int group, ByteString command, long timeoutNanos) {
+  public CompletableFuture<ByteString> command(
+      int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
     Command.Builder step = Protobufs.parse(Command.parser(), command).toBuilder();
     // The ballot (priority in conflicts) 1 identifies a transaction that is too large for one log
     // entry. Limit its Resolve, the request that releases locks, to two records, so that the
@@ -77,7 +80,8 @@ record AggressiveResolver(LockResolver.Node node, GroupCalls groups, int lockTim
   }
 
   @Override
-  public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+  public CompletableFuture<ByteString> query(
+      int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
     Query.Builder list = Protobufs.parse(Query.parser(), query).toBuilder();
     list.getUnfinishedBuilder().setMinAgeMillis(lockTimeoutMillis);
     return groups.query(group, list.build().toByteString(), timeoutNanos);

@@ -2,6 +2,7 @@ package dev.flotilla.simulation.control;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.meta.MetaException;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.control.state.ClusterState;
 import dev.flotilla.control.state.StateChange;
@@ -117,24 +118,30 @@ public final class StepInterceptor {
 
       @Override
       public CompletableFuture<ByteString> command(
-          int group, ByteString command, long timeoutNanos) {
+          int group, ByteString command, @Nullable BackgroundKind background, long timeoutNanos) {
         MoveCommand step = Protobufs.parse(MoveCommand.parser(), command);
         // The only other commands sent through these calls are those that enforce storage quotas.
         if (step.getStepCase() == MoveCommand.StepCase.STEP_NOT_SET) {
-          return sendQuotaCommand(process, () -> calls.command(group, command, timeoutNanos));
+          return sendQuotaCommand(
+              process, () -> calls.command(group, command, background, timeoutNanos));
         }
         return send(
             MoveStep.of(step),
             metaChecker.move(step.getMoveId()),
             process,
-            () -> calls.command(group, command, timeoutNanos));
+            () -> calls.command(group, command, background, timeoutNanos));
       }
 
       @Override
-      public CompletableFuture<ByteString> query(int group, ByteString query, long timeoutNanos) {
+      public CompletableFuture<ByteString> query(
+          int group, ByteString query, @Nullable BackgroundKind background, long timeoutNanos) {
         MoveQuery step = Protobufs.parse(MoveQuery.parser(), query);
         Move move = step.hasExport() ? metaChecker.move(step.getMoveId()) : null;
-        return send(MoveStep.EXPORT, move, process, () -> calls.query(group, query, timeoutNanos));
+        return send(
+            MoveStep.EXPORT,
+            move,
+            process,
+            () -> calls.query(group, query, background, timeoutNanos));
       }
     };
   }

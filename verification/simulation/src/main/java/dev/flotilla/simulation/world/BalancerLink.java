@@ -2,6 +2,7 @@ package dev.flotilla.simulation.world;
 
 import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.NodeConnections.NodeChannel;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
 import dev.flotilla.proto.client.v1.ReadConsistency;
@@ -53,11 +54,21 @@ final class BalancerLink implements NodeChannel {
     this.node = node;
   }
 
+  private static Request.Builder newRequest(int group, @Nullable BackgroundKind background) {
+    return Request.newBuilder()
+        .setGroup(group)
+        .setBackground(background == null ? "" : background.label());
+  }
+
   @Override
-  public void command(int group, ByteString command, int timeoutMillis, Consumer<Reply> onReply) {
+  public void command(
+      int group,
+      ByteString command,
+      @Nullable BackgroundKind background,
+      int timeoutMillis,
+      Consumer<Reply> onReply) {
     sendThroughFilter(
-        Request.newBuilder().setGroup(group).setCommand(command).setTimeoutMillis(timeoutMillis),
-        onReply);
+        newRequest(group, background).setCommand(command).setTimeoutMillis(timeoutMillis), onReply);
   }
 
   @Override
@@ -66,14 +77,14 @@ final class BalancerLink implements NodeChannel {
       ByteString query,
       ReadConsistency consistency,
       long minIndex,
+      @Nullable BackgroundKind background,
       int timeoutMillis,
       Consumer<Reply> onReply) {
     // Roll calls are logged only in runs that give every balancer a read cache.
     boolean isLogged =
         consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasReadCaches();
     sendThroughFilter(
-        Request.newBuilder()
-            .setGroup(group)
+        newRequest(group, background)
             .setQuery(query)
             .setConsistency(consistency)
             .setMinIndex(minIndex)

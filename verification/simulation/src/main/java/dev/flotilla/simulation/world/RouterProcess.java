@@ -14,6 +14,7 @@ import dev.flotilla.client.routing.call.Router;
 import dev.flotilla.client.routing.call.RouterEvents;
 import dev.flotilla.client.routing.request.RetryReason;
 import dev.flotilla.common.link.RoundTrip;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
@@ -81,8 +82,13 @@ public final class RouterProcess implements Executor {
       NodeChannel channel = delegate.to(node);
       return new NodeChannel() {
         @Override
-        public void command(int group, ByteString body, int millis, Consumer<Reply> onReply) {
-          channel.command(group, body, millis, onReply);
+        public void command(
+            int group,
+            ByteString body,
+            @Nullable BackgroundKind background,
+            int millis,
+            Consumer<Reply> onReply) {
+          channel.command(group, body, background, millis, onReply);
         }
 
         @Override
@@ -91,9 +97,10 @@ public final class RouterProcess implements Executor {
             ByteString body,
             ReadConsistency consistency,
             long minIndex,
+            @Nullable BackgroundKind background,
             int millis,
             Consumer<Reply> onReply) {
-          channel.query(group, body, consistency, minIndex, millis, onReply);
+          channel.query(group, body, consistency, minIndex, background, millis, onReply);
         }
 
         @Override

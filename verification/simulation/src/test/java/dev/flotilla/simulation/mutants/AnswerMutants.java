@@ -44,10 +44,10 @@ final class AnswerMutants {
             .in(Focus.RETRIES)
             .edit(
                 "RouteCall",
-                "channel.command(group.id, body, timeoutMillis, onReply);",
+                "channel.command(group.id, body, request.background(), timeoutMillis, onReply);",
                 "CallerIdentity fresh = session != null && lastTerm >= 0 && sent > 1 ?"
                     + " group.session.begin() : null; channel.command( group.id, fresh =="
                     + " null ? body : request.encode(fresh),"
-                    + " timeoutMillis, onReply);"));
+                    + " null, timeoutMillis, onReply);"));
   }
 }

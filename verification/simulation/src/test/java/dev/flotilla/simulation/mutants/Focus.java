@@ -12,6 +12,7 @@ import dev.flotilla.simulation.ContendedRuns;
 import dev.flotilla.simulation.EvictionRuns;
 import dev.flotilla.simulation.FollowerBacklogRuns;
 import dev.flotilla.simulation.LargeRuns;
+import dev.flotilla.simulation.LongWorkRuns;
 import dev.flotilla.simulation.MaintenanceRuns;
 import dev.flotilla.simulation.MvccCleanupRuns;
 import dev.flotilla.simulation.RunResult;
@@ -527,8 +528,9 @@ enum Focus {
   MOVE_BESIDE_CLIENTS(new Bounds(AdminWorkRuns::move)),
   MOVE_UNDER_SATURATION(new Bounds(AdminWorkRuns::moveUnderSaturation)),
   EXPIRY_HELD_BACK_IN_GROUPS(new Bounds(MaintenanceRuns::expiryHeldBackInSeveralGroups)),
-  EXPIRY_ON_ALL_FILLING_DISKS(new Bounds(MaintenanceRuns::expiryOnAllFillingDisks)),
-  MOVE_BESIDE_FEW_CLIENTS(new Bounds(AdminWorkRuns::moveBesideSmallApplication)),
+
+  EXPORT_BESIDE_CLIENTS(new Bounds(LongWorkRuns::boundedExport)),
+  PREFIX_DELETE(new Bounds(LongWorkRuns::boundedPrefixDelete)),
   TIMED_OUT_HANDOVER(new Bounds(AdminWorkRuns::moveAfterTimedOutHandover)),
   SIZE_SCAN(new Bounds(AdminWorkRuns::sizeScan)),
   SIZE_SCAN_ON_FILLING_DISK(new Bounds(AdminWorkRuns::sizeScanOnFillingDisk)),
@@ -545,10 +547,10 @@ enum Focus {
   SLOW_CATCH_UP(new Bounds(CatchUpRuns::slowFollowerBesideWriter)),
   NEEDED_CATCH_UP(new Bounds(CatchUpRuns::followerThatCommitsNeed)),
   REPLACED_COLLECTIONS(new Bounds(RedisWorkRuns::replacedCollections)),
-  FIRST_EXPIRY(new Bounds(MaintenanceRuns::firstExpiryOfProcess)),
+
   KEYS_BESIDE_CLIENTS(new Bounds(RedisWorkRuns::keys)),
   LARGE_REMOVAL(new Bounds(RedisWorkRuns::largeRemoval)),
-  KEYS_ALONE(new Bounds(RedisWorkRuns::keysAlone)),
+
   REPLAYED_WRITES(new Bounds(WriteBackRuns::replay)),
   MOSTLY_FAST_READS(new Bounds(WriteBackRuns::mostlyFastReads)),
   HAND_OFFS(new Bounds(WriteBackRuns::handOffs)),

@@ -12,7 +12,7 @@ final class MaintenanceMutants {
     return Mutant.of(name, "", what).in(focus).within(1);
   }
 
-  /** Returns a mutant whose leaders do not recognize a kind of step as background work. */
+  /** Returns a mutant in which the sender of some steps names no kind. */
   private static Mutant unpaced(
       String work, Focus focus, String type, String original, String replacement) {
     return of(work + "-unpaced", focus, "its steps are not background work")
@@ -24,14 +24,11 @@ final class MaintenanceMutants {
         of("share-never-falls", Focus.EXPIRY_BESIDE_CLIENTS, "waiting clients slow nothing down")
             .edit("ApplyTimes", "budget.recordClientDelay(delayNanos);", ""),
         of("share-never-rises", Focus.EXPIRY_ALONE, "clients that have left still slow work down")
-            .edit("NodeBudget", "share + ended * INCREASE_PER_INTERVAL", "share"),
+            .edit("NodeBudget", "Math.scalb(share, doublings)", "Math.min(share, 0.1)"),
         of("steps-cost-nothing", Focus.EXPIRY_BESIDE_CLIENTS, "a step's duration is not charged")
-            .edit(
-                "ApplyTimes",
-                "budget.recordStep(background, costs.ofStepAmong(nanos, clientCommands));",
-                ""),
+            .edit("ApplyTimes", "costs.ofStepAmong(nanos, clientCommands) / steps", "0"),
         of("slow-voter-ignored", Focus.EXPIRY_WITH_SLOW_VOTER, "a leader paces only by itself")
-            .edit("NodeBudget", "Math.min(share(), votersShare)", "share()"),
+            .edit("NodeBudget", "Math.min(share(), peersShare)", "share()"),
         of("share-without-floor", Focus.EXPIRY_UNDER_SATURATION, "clients starve the background")
             .edit("NodeBudget", "floor = DEFAULT_PERCENT / 100.0;", "floor = 1e-6;"),
         of(
@@ -43,41 +40,29 @@ final class MaintenanceMutants {
                 "if (wereLate || longestDelayNanos > INTERVAL_NANOS) {",
                 "if (requests < 30) { share = 1; hasClients = false; } else if (wereLate) {"),
         of("no-slow-start", Focus.SHORT_EXPIRY, "new work begins at full speed")
-            .edit("NodeBudget", "hasClients && kind.leastShare == 0", "false"),
+            .edit("NodeBudget", "if (hasClients) {", "if (false) {"),
         of("followed-steps-are-free", Focus.FLUSH_SWEEP, "a node pays only for the steps it leads")
-            .edit("ApplyTimes", "budget.recordFollowedStep(BackgroundKind.CLEANUP);", ""),
-        of("cleanup-yields-late", Focus.FLUSH_SWEEP, "cleanup gets the share of other work")
-            .edit("NodeBudget", "allowed *= allowed;", ""),
+            .edit("NodeBudget", "allowed /= 2;", ""),
         of("full-disk-is-no-debt", Focus.EXPIRY_ON_FILLING_DISK, "little space raises no floor")
             .edit("ClientRequests", "context.disk.isLow(context.nowNanos)", "false"),
         of("full-disk-hurries-all", Focus.SIZE_SCAN_ON_FILLING_DISK, "a scan counts as urgent")
             .edit("ClientRequests", "kind.freesSpace() &&", ""),
         of("age-is-no-debt", Focus.EXPIRY_HELD_BACK, "an old backlog raises no floor")
-            .edit("WakeSchedule", "Math.min(1, ageNanos / FULL_DEBT_NANOS)", "0")
-            .edit("NodeBudget", "(double) backlogNanos / FULL_DEBT_NANOS", "0"),
+            .edit("NodeBudget", "(double) work.backlogNanos / FULL_DEBT_NANOS", "0"),
         of("debt-per-group", Focus.EXPIRY_HELD_BACK_IN_GROUPS, "overlapping waits add up")
-            .edit("NodeBudget", "waitNanos - overlapNanos", "waitNanos"),
+            .edit("NodeBudget", " - overlapNanos", ""),
         of("clients-sweep", Focus.SHORT_EXPIRY, "a client's entry removes expired keys")
             .edit("SweepMode", "/* clientRecords= */ 0", "8"),
         of("long-steps-of-parts", Focus.DELETED_COLLECTION, "a tick removes megabytes of pages")
             .edit("PartStore", "mode != SweepMode.PACED", "true"),
         of("parts-without-debt", Focus.REPLACED_COLLECTIONS, "writers outpace the sweep of pages")
             .edit("PartStore", "isPacedClientEntry && before == null", "false && before == null"),
-        of("long-steps-of-moves", Focus.MOVE_BESIDE_CLIENTS, "a move ignores clients")
-            .edit("ClientLoad", "return !isIgnored", "return false"),
+        of("long-steps-of-moves", Focus.MOVE_BESIDE_CLIENTS, "a page has 256 KiB")
+            .edit("CopyPhase", "pageBytes / 4", "pageBytes"),
         of("long-steps-of-commands", Focus.LARGE_COPY, "a large command ignores small ones")
             .edit("StepDelivery", "!environment.admission().hasSmallRequests()", "true"),
-        of("moves-start-slowly", Focus.MOVE_BESIDE_FEW_CLIENTS, "a move begins at the least share")
-            .edit("NodeBudget", " && kind != BackgroundKind.MOVE", ""),
         of("moves-without-floor", Focus.MOVE_UNDER_SATURATION, "a move gets no more than cleanup")
-            .edit("BackgroundKind", "floor + Math.min(floor, 0.1)", "floor"),
-        of(
-                "urgent-cleanup-yields",
-                Focus.EXPIRY_ON_ALL_FILLING_DISKS,
-                "it waits for other leaders' steps")
-            .edit("NodeBudget", "Math.max(0, 1 - work.debt)", "1.0"),
-        of("few-clients-ignored", Focus.MOVE_BESIDE_FEW_CLIENTS, "a small load counts as none")
-            .edit("ClientLoad", "IDLE_PER_SECOND = 10;", "IDLE_PER_SECOND = 100;"),
+            .edit("BackgroundKind", "MOVE(0.25,", "MOVE(0,"),
         of("pages-delay-nobody", Focus.LARGE_REMOVAL, "one step changes thousands of pages")
             .edit("BatchProcessor", "plan.records()", "plan.ops().size()"),
         of("steps-of-many-keys", Focus.LARGE_MSET, "only bytes shorten a large command's steps")
@@ -87,46 +72,50 @@ final class MaintenanceMutants {
                 Focus.LARGE_MSET_ON_SLOW_CPU,
                 "its client waits as if for cleanup")
             .edit("BackgroundKind", "LARGE_COMMAND(0.25,", "LARGE_COMMAND(0,"),
-        unpaced(
-            "sweep",
-            Focus.DELETED_COLLECTION,
-            "BackgroundSteps",
-            ".getAfterIndex() == 0",
-            ".getAfterIndex() >= 0"),
-        unpaced(
-            "flush",
-            Focus.FLUSH_SWEEP,
-            "BackgroundSteps",
-            "Tick.parseFrom(in.readBytes()).getAfterIndex() == 0",
-            "Tick.parseFrom(in.readBytes()).getSweepFlushed()"),
+        unpaced("sweep", Focus.DELETED_COLLECTION, "EngineStateMachine", ", backlog)", ", null)"),
+        unpaced("flush", Focus.FLUSH_SWEEP, "FlushSteps", "BackgroundKind.CLEANUP", "null"),
         unpaced(
             "quota-count",
             Focus.QUOTA_COUNT,
-            "BackgroundSteps",
-            "return BackgroundKind.CLEANUP;",
-            "return null;"),
+            "KvStateMachine",
+            "quotaScanStep, BackgroundKind.CLEANUP",
+            "quotaScanStep"),
         unpaced(
             "history",
             Focus.HISTORY_COMPACTION,
             "MvccStateMachine",
-            "? BackgroundKind.HISTORY",
-            "? null"),
+            "index()), BackgroundKind.HISTORY",
+            "index())"),
         unpaced(
             "field-expiry",
             Focus.MASS_FIELD_EXPIRY,
-            "BackgroundSteps",
+            "KvRequest",
             "BackgroundKind.FIELD_EXPIRY",
             "null"),
-        unpaced(
-            "size-scan", Focus.SIZE_SCAN, "BackgroundSteps", "BackgroundKind.SIZE_SCAN", "null"),
+        unpaced("size-scan", Focus.SIZE_SCAN, "KvRequest", "BackgroundKind.SIZE_SCAN", "null"),
         unpaced(
             "large-command",
             Focus.LARGE_COPY,
-            "BackgroundSteps",
-            "BackgroundKind.LARGE_COMMAND",
-            "null"),
+            "StepRequest",
+            "largeAnswer, kind)",
+            "largeAnswer, null)"),
+        unpaced("move", Focus.MOVE_BESIDE_CLIENTS, "BytesRequest", "request.background()", "null"),
         unpaced(
-            "move", Focus.MOVE_BESIDE_CLIENTS, "BackgroundSteps", "BackgroundKind.MOVE", "null"),
+            "export",
+            Focus.EXPORT_BESIDE_CLIENTS,
+            "KvRequest",
+            "return BackgroundKind.EXPORT;",
+            "return null;"),
+        unpaced(
+            "prefix-delete",
+            Focus.PREFIX_DELETE,
+            "BatchRequest",
+            "writes.getFirst().background()",
+            "null"),
+        of("long-steps-of-exports", Focus.EXPORT_BESIDE_CLIENTS, "a page has 2,048 keys")
+            .edit("PinnedKeys", "MAX_RECORDS = 512", "MAX_RECORDS = 2_048"),
+        of("long-steps-of-deletes", Focus.PREFIX_DELETE, "a batch has 256 keys")
+            .edit("BatchCall", "MAX_BACKGROUND_WRITES = 64", "MAX_BACKGROUND_WRITES = 256"),
         unpaced(
             "second-copy",
             Focus.TIMED_OUT_HANDOVER,
@@ -137,12 +126,10 @@ final class MaintenanceMutants {
             "snapshot",
             Focus.SNAPSHOT_TRANSFER,
             "OutgoingTransfer",
-            "context.backgroundBudget().spend(0, data.size())",
+            "context.backgroundBudget().spend(0, data.size(), receiversShare)",
             "0"),
         of("busy-receiver-ignored", Focus.BUSY_SNAPSHOT_RECEIVER, "a sender paces only by itself")
             .edit("OutgoingTransfer", "data.size(), receiversShare", "data.size(), 1"),
-        of("snapshot-without-floor", Focus.BUSY_SNAPSHOT_RECEIVER, "the log outruns a transfer")
-            .edit("OutgoingTransfer", "Math.min(delayNanos, maxDelayNanos)", "delayNanos"),
         of("long-steps-of-catch-up", Focus.CATCH_UP_BESIDE_CLIENTS, "a pass reads megabytes")
             .edit("Replication", "|| replica.log.isCached(progress.nextIndex)", "|| true"),
         of("catch-up-without-credit", Focus.SLOW_CATCH_UP, "writers outpace a slow follower")
@@ -150,7 +137,7 @@ final class MaintenanceMutants {
         of("needed-catch-up-is-paced", Focus.NEEDED_CATCH_UP, "commits wait for small steps")
             .edit("Replication", "!replica.quorum().isSatisfiedBy(this::keepsUp)", "false"),
         of("eviction-unpaced", Focus.LOWERED_QUOTA, "its steps are not background work")
-            .edit("BackgroundSteps", "BackgroundKind.EVICTION", "null"),
+            .edit("GroupEviction", "BackgroundKind.EVICTION", "null"),
         of("long-steps-of-eviction", Focus.LOWERED_QUOTA, "steps grow without writers")
             .edit("GroupEviction", "bytes > old.lastBytes", "true"),
         of("eviction-without-debt", Focus.SATURATED_CACHE, "writers outpace eviction")
@@ -184,18 +171,14 @@ final class MaintenanceMutants {
         of("client-enables-pacing", Focus.MVCC_CLEANUP, "replicas of two releases diverge")
             .edit("MvccCommandExecutor", "!fromClient && command.hasTick()", "command.hasTick()"),
         of("freeze-is-paced", Focus.MOVE_BESIDE_CLIENTS, "a handover waits for its turn")
-            .edit("CopyPhase", ".setFreeze(freeze)", ".setFreeze(freeze).setBackground(true)"),
+            .edit("CopyPhase", "/* isBackground= */ false", "true"),
         of("unlocking-is-paced", Focus.LARGE_COPY, "keys stay locked while a step is held back")
             .edit(
-                "BackgroundSteps",
-                "field == QuotaCommand.COUNT_FIELD_NUMBER",
-                "field == Command.RESOLVE_FIELD_NUMBER"),
-        of("cold-code-ignored", Focus.FIRST_EXPIRY, "a new process does not pause")
-            .edit("NodeBudget", "if (work.isCold) {", "if (false) {"),
-        of("long-steps-of-listings", Focus.KEYS_BESIDE_CLIENTS, "a listing ignores clients")
-            .edit("QueryExecutor", "nowMillis < busyUntilMillis", "false"),
-        of("lone-request-slows-listing", Focus.KEYS_ALONE, "pages stay short on an idle group")
-            .edit("QueryExecutor", "isLone ? BRIEFLY_BUSY_MILLIS", "false ? BRIEFLY_BUSY_MILLIS"),
+                "StepRequest",
+                "built.toByteString(), largeAnswer, null",
+                "built.toByteString(), largeAnswer, BackgroundKind.CLEANUP"),
+        of("long-steps-of-listings", Focus.KEYS_BESIDE_CLIENTS, "a page skips 4,096 keys")
+            .edit("KeyListing", "MAX_SKIPPED_KEYS = 1_024", "MAX_SKIPPED_KEYS = 4_096"),
         of("overwrites-replayed", Focus.REPLAYED_WRITES, "only a full cache is written back")
             .edit("WriteBackEngine", "unwrittenRecords >= MAX_UNWRITTEN_RECORDS", "false"),
         of("misses-replayed", Focus.REPLAYED_WRITES, "reads from the disk count as no work")

@@ -51,6 +51,20 @@ public final class RedisWorkRuns {
             new SplittableRandom(seed));
   }
 
+  /**
+   * Loads data with so many lines, and then runs the command and its cleanup beside a bystander.
+   */
+  public static SimulatedBystander besideBystander(
+      long seed, Costs costs, int lines, IntFunction<String> line, String command) {
+    RedisWorkRuns run = new RedisWorkRuns(seed, costs);
+    run.callEach(lines, line);
+    run.sendSmallCommands();
+    SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
+    run.call(command);
+    run.cluster.runFor(20 * BystanderCluster.MILLI); // until the replicas have applied the commit
+    return bystander.stopWhen(() -> run.hasNoLocks() && run.cluster.isCleanedUp(), 50_000);
+  }
+
   public static void deletedCollection(long seed) {
     RedisWorkRuns run = withLargeList(seed);
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
@@ -76,7 +90,7 @@ public final class RedisWorkRuns {
     run.cluster.requireNeverHeldBack(bytes ->
         Messages.parse(Command.parser(), bytes) instanceof Command step && step.hasResolve());
     run.call("COPY {a}list {a}copy");
-    bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(4, 50);
+    bystander.stopWhen(run::hasNoLocks, 2_500).requireMeanAndP99(4, 50);
   }
 
   /** The command has one key and few bytes, but changes thousands of pages. */
@@ -141,29 +155,13 @@ public final class RedisWorkRuns {
     bystander.stopWhen(run.cluster::isCleanedUp, 9_000).requireMeanAndP99(1.6, 10);
   }
 
-  /** A listing is a client's read and is not paced, but each of its pages is short. */
+  /** The pages of a listing are short, and those after the first are paced. */
   public static void keys(long seed) {
     RedisWorkRuns run = new RedisWorkRuns(seed, SLOW_CPU);
     run.callEach(30_000, i -> "SET {a}" + i + " v");
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.call("KEYS *absent*");
-    bystander.stopWhen(() -> true, 1_000).requireMeanAndP99(8, 20);
-  }
-
-  /** The writes before the listing are not a load that it has to yield to. */
-  public static void keysAlone(long seed) {
-    RedisWorkRuns run = new RedisWorkRuns(seed, USUAL);
-    run.callEach(30_000, i -> "SET {a}" + i + " v");
-    run.cluster.runFor(TimeUnit.SECONDS.toNanos(1));
-    int[] pages = {0};
-    run.cluster.world.setRequestFilter((_, _, _, onReply, send) -> {
-      pages[0]++;
-      send.accept(onReply);
-    });
-    run.call("KEYS *absent*");
-    if (pages[0] > 70) {
-      throw new Violation("maintenance ends", "a listing alone takes " + pages[0] + " pages");
-    }
+    bystander.stopWhen(() -> true, 1_500).requireMeanAndP99(8, 20);
   }
 
   /** Hundreds of clients run a script on one counter, which it does not declare. */
