@@ -3,6 +3,7 @@ package dev.flotilla.kv;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
 import dev.flotilla.common.operation.ValueLimits;
+import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.slot.SlotRange;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.kv.intent.IntentResolution;
@@ -196,8 +197,14 @@ final class CommandExecutor {
     }
     flushes.resolve(resolve);
     ranges.resolve(resolve);
-
+    int before = records.intents().count();
     int done = IntentResolution.run(keyValues, records, resolve);
+    long keys = (long) before - records.intents().count();
+    if (keys > 0) {
+      long now = state.clockMillis();
+      long messages = keys * state.watches().watchMessagesPerDelete(KeyInterval.ALL, now);
+      state.watches().recordMessages(messages, state.slotTable().ownedCount(), now);
+    }
     return done == resolve.getLocksCount()
         ? lockResult
         : CommandResult.newBuilder().setStatus(Status.STATUS_IN_PROGRESS).setNumber(done).build();

@@ -88,18 +88,9 @@ final class FlushSteps {
    */
   private static final int FIRST_SWEEP_RECORDS = 32;
 
-  /** The rate of watch messages that the sweeps of all groups share. */
-  private static final int MESSAGES_PER_SECOND = 10_000;
-
-  private static final long BURST_MILLIS = 200;
-  private static final long MAX_PAUSE_MILLIS = 5_000;
-
   private final KvState state;
   private final RecordStore records;
   private final FlushTable table;
-
-  /** When watchers will have read the sweep's messages. No result depends on it. */
-  private long drainedAtMillis;
 
   private int recordsLeft;
   private long bytesLeft;
@@ -255,6 +246,7 @@ final class FlushSteps {
     if (!hasWork()) {
       return Optional.empty();
     }
+    long drainedAtMillis = state.watches().drainedAtMillis();
     // The index distinguishes the step from the previous one.
     Tick.Builder tick =
         Tick.newBuilder()
@@ -303,10 +295,7 @@ final class FlushSteps {
       messages +=
           (long) range.flushed().size() * state.watches().watchMessagesPerDelete(range.keys(), now);
     }
-    long share = (long) MESSAGES_PER_SECOND * Math.max(1, state.slotTable().ownedCount());
-    long millis = Math.ceilDiv(1_000 * messages * Slots.COUNT, share);
-    drainedAtMillis =
-        Math.max(drainedAtMillis, now - BURST_MILLIS) + Math.min(millis, MAX_PAUSE_MILLIS);
+    state.watches().recordMessages(messages, state.slotTable().ownedCount(), now);
     return hasWork();
   }
 

@@ -72,6 +72,9 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
   private static final byte[] KEY_RESERVED =
       CommandResult.newBuilder().setStatus(Status.STATUS_CLAIMED).build().toByteArray();
 
+  private static final byte[] TRY_LATER =
+      CommandResult.newBuilder().setStatus(Status.STATUS_SLOT_MOVING).build().toByteArray();
+
   private static final byte[] TOO_MANY_LOCKS =
       CommandResult.newBuilder().setStatus(Status.STATUS_TOO_MANY_LOCKS).build().toByteArray();
 
@@ -266,12 +269,15 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   public boolean screensCommands() {
-    return !state().reservations().isEmpty() || lockMemory.isFull();
+    return !state().reservations().isEmpty()
+        || lockMemory.isFull()
+        || state().watches().mayOverflow();
   }
 
   /**
-   * Rejects a command before it is proposed if it writes a reserved key, or if it would lock keys
-   * while the {@link LockMemory} is full.
+   * Rejects a command before it is proposed if it writes a reserved key, if it would lock keys
+   * while the {@link LockMemory} is full, or if it would apply more of a large transaction's writes
+   * than {@linkplain RecentWatches watchers} can receive.
    */
   @Override
   public Optional<byte[]> screen(byte[] command, long groupMillis) {
@@ -279,7 +285,12 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
     if (step != null && step.hasPrepare() && lockMemory.isFull()) {
       return Optional.of(TOO_MANY_LOCKS);
     }
-
+    if (state().watches().mayOverflow()
+        && state().watches().wouldOverflow(groupMillis)
+        && step != null
+        && step.getResolve().getAttempt().getBallot() == TxnLimits.LARGE_BALLOT) {
+      return Optional.of(TRY_LATER);
+    }
     return step != null && state().reservations().checkConflict(step, groupMillis)
         ? Optional.of(KEY_RESERVED)
         : Optional.empty();
