@@ -138,7 +138,7 @@ final class DecidedMove {
   }
 
   private CompletableFuture<@Nullable Void> trim(int group) {
-    int records = context.settings().deleteBatchRecords();
+    int records = context.settings().deleteBatchRecords() * calls.stepScale();
     MoveCommand.Builder trim = newCommand().setTrim(Trim.newBuilder().setMaxRecords(records));
     return retryUntilDone(() ->
         calls

@@ -23,18 +23,16 @@ final class MoveCalls {
   private static final int SURVEY_RECORDS = 1_024;
 
   private final GroupCalls calls;
-
   private final IntFunction<String> names;
 
   MoveCalls(GroupCalls calls, IntFunction<String> names) {
     this.calls = calls;
-
     this.names = names;
   }
 
   CompletableFuture<MoveResult> command(
       int group, long moveId, MoveCommand.Builder step, boolean isBackground) {
-    ByteString bytes = step.setMoveId(moveId).build().toByteString();
+    ByteString bytes = step.setMoveId(moveId).setBackground(isBackground).build().toByteString();
     return parseResult(
         group,
         calls.command(group, bytes, isBackground ? BackgroundKind.MOVE : null, TIMEOUT_NANOS));
@@ -42,7 +40,7 @@ final class MoveCalls {
 
   CompletableFuture<MoveResult> query(
       int group, long moveId, MoveQuery.Builder query, boolean isBackground) {
-    ByteString bytes = query.setMoveId(moveId).build().toByteString();
+    ByteString bytes = query.setMoveId(moveId).setBackground(isBackground).build().toByteString();
     return parseResult(
         group, calls.query(group, bytes, isBackground ? BackgroundKind.MOVE : null, TIMEOUT_NANOS));
   }
@@ -51,7 +49,10 @@ final class MoveCalls {
   CompletableFuture<MoveResult> measureSlots(
       Move move, long moveId, List<Integer> slots, ByteString from) {
     Survey.Builder survey =
-        Survey.newBuilder().addAllSlots(slots).setFrom(from).setMaxRecords(SURVEY_RECORDS);
+        Survey.newBuilder()
+            .addAllSlots(slots)
+            .setFrom(from)
+            .setMaxRecords(SURVEY_RECORDS * stepScale());
     return query(
         move.getSource(),
         moveId,
@@ -86,6 +87,11 @@ final class MoveCalls {
     throw result.getStatus() == MoveStatus.MOVE_STATUS_OVERRUN
         ? MoveFailure.tooBusy(reason)
         : new MoveFailure(reason);
+  }
+
+  /** Returns the factor of a step's size. Between distant sites, its round trip costs the most. */
+  int stepScale() {
+    return wanRttNanos() == 0 ? 1 : 4;
   }
 
   long wanRttNanos() {

@@ -10,7 +10,8 @@ import java.time.Duration;
  * @param parallelMoves the maximum number of concurrent moves in the cluster
  * @param pageBytes the size of a page; a background page within a data centre has a quarter of this
  * @param freezeBacklogBytes the amount left to copy at or below which the slots are frozen
- * @param deleteBatchRecords the number of records deleted per log entry, at most 1,000
+ * @param deleteBatchRecords the number of records deleted per log entry within a data centre, at
+ *     most 250
  * @param firstMoveBytes the size of the first move; later moves grow with the measured rate
  * @param freezeLimit how long a move may keep its slots frozen before it is aborted, unless the
  *     receiving group has verified its copy by then. Retries may get more time

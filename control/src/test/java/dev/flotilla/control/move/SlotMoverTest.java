@@ -191,6 +191,7 @@ class SlotMoverTest {
         .anyMatch(id -> id == scene.failed.getFirst().getId())
         .anyMatch(id -> id > scene.failed.getFirst().getId());
     assertThat(scene.backgroundSteps)
+        .allMatch(MoveCommand::getBackground)
         .allMatch(step ->
             step.hasTrim() || (step.hasImportPage() && !step.getImportPage().getPage().hasSeal()));
   }

@@ -49,7 +49,8 @@ public final class MoveQueries {
           case REPORT -> ok().setReport(report());
           case OP_NOT_SET -> refused("no query this version knows");
         };
-    return result.setClockMillis(nowMillis).build();
+    // To a driver of 0.7, the time looks like the request count of a group that is always busy.
+    return result.setClockMillis(nowMillis).setRequests(nowMillis).build();
   }
 
   /** Starts loading the slots if the query is the first to read them for a move. */

@@ -1,5 +1,6 @@
 package dev.flotilla.raft.node;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.ErrorCode;
 import dev.flotilla.proto.client.v1.Outcome;
@@ -39,6 +40,11 @@ final class ClientIngress {
    * the value size limit.
    */
   private static final int INTERNAL_EXTRA_BYTES = 6 << 20;
+
+  /**
+   * A driver of 0.7 names no kind, but ends a move's background steps with field 57 set to true.
+   */
+  private static final ByteString MOVE_FLAG_OF_0_7 = ByteString.fromHex("c80301");
 
   /**
    * The request limits and the roll call handler of a hosted group.
@@ -96,6 +102,9 @@ final class ClientIngress {
       call.setBackground(BackgroundKind.labelled(request.getBackground()));
       if (internal) {
         call.markInternal();
+        if (call.background() == null && call.body().endsWith(MOVE_FLAG_OF_0_7)) {
+          call.setBackground(BackgroundKind.MOVE);
+        }
       }
       Group group = groups.get(request.getGroup());
       if (request.getBodyCase() == Request.BodyCase.BODY_NOT_SET) {

@@ -3,8 +3,11 @@ package dev.flotilla.raft.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
+import dev.flotilla.proto.kv.v1.MoveCommand;
+import dev.flotilla.proto.kv.v1.Trim;
 import dev.flotilla.raft.NodeMetrics;
 import dev.flotilla.raft.NodeOptions;
 import dev.flotilla.raft.env.SystemClock;
@@ -38,6 +41,34 @@ final class ClientIngressTest {
     EventQueue.PassInput delivery = new EventQueue.PassInput();
     queue.drainInto(delivery);
     assertThat(delivery.calls).hasSize(1);
+  }
+
+  @Test
+  void theFlagOfAnOldDriverNamesAMove() {
+    EventQueue queue = new EventQueue(1_000);
+    InflightLimit.Share inflight = new InflightLimit(10, 1_000).newShare();
+    ClientIngress ingress =
+        new ClientIngress(
+            NodeOptions.Limits.DEFAULT,
+            Map.of(1, new ClientIngress.Group(1 << 10, (_, _) -> false, inflight, _ -> {})),
+            new SystemClock(),
+            queue,
+            new NodeMetrics(1));
+    MoveCommand.Builder step =
+        MoveCommand.newBuilder().setMoveId(7).setTrim(Trim.getDefaultInstance());
+    RequestBatch.Builder batch = RequestBatch.newBuilder();
+    batch.addRequestsBuilder().setGroup(1).setCommand(step.build().toByteString());
+    batch
+        .addRequestsBuilder()
+        .setGroup(1)
+        .setCommand(step.setBackground(true).build().toByteString());
+    ingress.submit(new RecordingClient(), batch.build(), /* internal= */ true);
+
+    EventQueue.PassInput delivery = new EventQueue.PassInput();
+    queue.drainInto(delivery);
+    assertThat(delivery.calls)
+        .map(call -> call.background() == BackgroundKind.MOVE)
+        .containsExactly(false, true);
   }
 
   @Test
