@@ -82,6 +82,11 @@ public enum BackgroundKind {
     };
   }
 
+  /** Returns whether other clients may wait for locks until the work has ended. */
+  boolean keepsLocksHeld() {
+    return this == LARGE_COMMAND || this == HISTORY;
+  }
+
   /** Returns the name in requests and metrics. */
   public String label() {
     return label;

@@ -49,10 +49,23 @@ class NodeBudgetTest {
 
   @Test
   void stepsOfOtherLeadersTakeHalfOfTheShare() {
+    assertThat(waitsInMillis(CLEANUP, 0.5, false)).containsExactly(0L, 4L, 8L);
+    budget.recordFollowedStep(CLEANUP);
+    assertThat(waitsInMillis(CLEANUP, 0.5, false)).containsExactly(16L, 20L, 24L);
+  }
+
+  @Test
+  void stepsOfOtherLeadersTakeNothingFromTheFloor() {
     overload();
     assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(0L, 20L, 40L);
     budget.recordFollowedStep(CLEANUP);
-    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(80L, 100L, 120L);
+    assertThat(waitsInMillis(CLEANUP, 1, false)).containsExactly(60L, 80L, 100L);
+  }
+
+  @Test
+  void workThatKeepsLocksHeldStartsAtTheFullShare() {
+    interval(/* promptRequests= */ 10, /* lateRequests= */ 0);
+    assertThat(waitsInMillis(LARGE_COMMAND, 1, false)).containsOnly(0L);
   }
 
   @Test

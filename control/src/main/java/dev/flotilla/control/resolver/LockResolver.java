@@ -261,10 +261,11 @@ public final class LockResolver implements AutoCloseable {
             }));
   }
 
-  private static Command.Builder resolve(Resolution resolution, List<SlotLock> locks) {
+  private Command.Builder resolve(Resolution resolution, List<SlotLock> locks) {
     Resolve.Builder resolve =
         Resolve.newBuilder().setAttempt(resolution.attempt).addAllLocks(locks);
-    if (resolution.attempt.getBallot() == TxnLimits.LARGE_BALLOT) {
+    // Nothing paces a step that releases locks, so it is short unless round trips are long.
+    if (resolution.attempt.getBallot() == TxnLimits.LARGE_BALLOT && groups.wanRttNanos() == 0) {
       resolve.setMaxRecords(TxnLimits.HEAVY_STEP_RECORDS);
     }
     return Command.newBuilder().setResolve(resolve);

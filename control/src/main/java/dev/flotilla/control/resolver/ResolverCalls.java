@@ -4,7 +4,6 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.Parser;
 import dev.flotilla.client.routing.RouterEnvironment;
-import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.control.GroupCalls;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
@@ -26,7 +25,6 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.IntFunction;
-import org.jspecify.annotations.Nullable;
 
 /**
  * Sends the RPCs with which the {@link LockResolver} finishes abandoned transactions. Concurrency
@@ -83,16 +81,8 @@ final class ResolverCalls {
 
   /** The callback receives the result if the group confirmed the command, or empty otherwise. */
   void send(int group, Command.Builder command, Consumer<Optional<CommandResult>> callback) {
-    send(group, command, /* background= */ null, callback);
-  }
-
-  private void send(
-      int group,
-      Command.Builder command,
-      @Nullable BackgroundKind background,
-      Consumer<Optional<CommandResult>> callback) {
     CompletableFuture<ByteString> answer =
-        groups.command(group, command.build().toByteString(), background, TIMEOUT_NANOS);
+        groups.command(group, command.build().toByteString(), TIMEOUT_NANOS);
     track(
         group,
         answer,
@@ -103,15 +93,13 @@ final class ResolverCalls {
             callback.accept(result);
           } else if (command.hasResolve()) {
             // The status is IN_PROGRESS. A large transaction takes many Resolve commands, and the
-            // result's number says how many slots are done. Its coordinator may still be sending
-            // its own, so
-            // these must leave time for clients.
+            // result's number says how many slots are done.
             List<SlotLock> locks = command.getResolve().getLocksList();
             command
                 .getResolveBuilder()
                 .clearLocks()
                 .addAllLocks(locks.subList((int) result.get().getNumber(), locks.size()));
-            send(group, command, BackgroundKind.LARGE_COMMAND, callback);
+            send(group, command, callback);
           } else {
             // The command was an Abort, and was refused: the coordinator of a large transaction
             // holds a lease, during which the transaction does not count as abandoned.

@@ -61,6 +61,12 @@ public final class DatabaseListing {
   private static final long MAX_SKIP_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
   /**
+   * A listing yields to clients only for this long. A group drops a snapshot once many names have
+   * changed, and the listing would then start again under its lock.
+   */
+  private static final long MAX_PACED_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /**
    * The parameters of a listing.
    *
    * @param user the caller; SCAN cursors are stored in the cluster, and limited per user
@@ -348,7 +354,9 @@ public final class DatabaseListing {
               ? KvRequest.Scan.names(rest, keys)
               : new KvRequest.Scan(rest, keys, /* withValues= */ false);
       // Pages without a snapshot belong to a short call, or to one whose lock holds up writers.
-      request = request.withBackground(snapshot == 0 ? null : BackgroundKind.LARGE_COMMAND);
+      boolean isPaced =
+          snapshot != 0 && environment.ticker().nanoTime() - startNanos < MAX_PACED_NANOS;
+      request = request.withBackground(isPaced ? BackgroundKind.LARGE_COMMAND : null);
       long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
           scan.page(request.withInfix(infix).withAsOf(snapshot), options(retryPolicy), skipNanos),

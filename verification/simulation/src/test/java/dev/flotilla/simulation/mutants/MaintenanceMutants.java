@@ -40,9 +40,9 @@ final class MaintenanceMutants {
                 "if (wereLate || longestDelayNanos > INTERVAL_NANOS) {",
                 "if (requests < 30) { share = 1; hasClients = false; } else if (wereLate) {"),
         of("no-slow-start", Focus.SHORT_EXPIRY, "new work begins at full speed")
-            .edit("NodeBudget", "if (hasClients) {", "if (false) {"),
+            .edit("NodeBudget", "hasClients && !kind.keepsLocksHeld()", "false"),
         of("followed-steps-are-free", Focus.FLUSH_SWEEP, "a node pays only for the steps it leads")
-            .edit("NodeBudget", "allowed /= 2;", ""),
+            .edit("NodeBudget", "adaptive /= 2;", ""),
         of("full-disk-is-no-debt", Focus.EXPIRY_ON_FILLING_DISK, "little space raises no floor")
             .edit("ClientRequests", "context.disk.isLow(context.nowNanos)", "false"),
         of("full-disk-hurries-all", Focus.SIZE_SCAN_ON_FILLING_DISK, "a scan counts as urgent")

@@ -90,7 +90,7 @@ public final class RedisWorkRuns {
     run.cluster.requireNeverHeldBack(bytes ->
         Messages.parse(Command.parser(), bytes) instanceof Command step && step.hasResolve());
     run.call("COPY {a}list {a}copy");
-    bystander.stopWhen(run::hasNoLocks, 2_500).requireMeanAndP99(4, 50);
+    bystander.stopWhen(run::hasNoLocks, 2_000).requireMeanAndP99(4, 50);
   }
 
   /** The command has one key and few bytes, but changes thousands of pages. */
