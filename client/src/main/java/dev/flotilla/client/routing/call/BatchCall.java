@@ -129,7 +129,7 @@ final class BatchCall {
 
     void send() {
       if (writes.size() == 1) {
-        sendIndividually(0);
+        sendIndividually(0, writes.getFirst());
         return;
       }
       var unused =
@@ -138,11 +138,8 @@ final class BatchCall {
               .thenAccept(this::onResponse);
     }
 
-    private void sendIndividually(int write) {
-      var unused =
-          router
-              .execute(writes.get(write), remainingTime())
-              .thenAccept(answers.get(write)::complete);
+    private void sendIndividually(int index, KvRequest.Write write) {
+      var unused = router.execute(write, remainingTime()).thenAccept(answers.get(index)::complete);
     }
 
     private void onResponse(GroupAnswer answer) {
@@ -152,7 +149,8 @@ final class BatchCall {
         for (int i = 0; i < decided.length; i++) {
           decided[i] = answerOf(i, answer, tookNanos < options.timeoutNanos());
           if (decided[i] == null) {
-            sendIndividually(i);
+            // The batch has already waited for the time of all its writes, so they name no kind.
+            sendIndividually(i, new KvRequest.Write(writes.get(i).message()));
           }
         }
         for (int i = 0; i < decided.length; i++) {
