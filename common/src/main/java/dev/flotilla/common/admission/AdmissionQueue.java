@@ -186,11 +186,6 @@ public final class AdmissionQueue {
     return Math.max(MIN_BATCH_UNITS, units);
   }
 
-  /** Like {@link #bulkUnits(BitSet)}, for work whose groups are unknown. */
-  public int bulkUnits() {
-    return bulkUnits(Demand.NO_KEYS);
-  }
-
   /** Returns whether small requests have run in the last second, to which bulk work must yield. */
   public synchronized boolean hasSmallRequests() {
     long now = liveness.nanoTime();

@@ -7,6 +7,7 @@ import dev.flotilla.common.admission.QueuedTicket.Refusal;
 import dev.flotilla.common.liveness.Liveness;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.Deque;
 import java.util.List;
 import java.util.stream.Stream;
@@ -152,7 +153,7 @@ class AdmissionQueueTest {
       submit(2, WRITE);
       answerInRounds(1, 15);
     }
-    assertThat(queue.bulkUnits()).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
+    assertThat(queue.bulkUnits(new BitSet())).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
     assertThat(running.size()).isLessThanOrEqualTo(1);
 
     pass(100);
@@ -178,7 +179,7 @@ class AdmissionQueueTest {
       answerInRounds(1, 1);
     }
 
-    assertThat(queue.bulkUnits()).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
+    assertThat(queue.bulkUnits(new BitSet())).isEqualTo(AdmissionQueue.MIN_BATCH_UNITS);
     assertThat(running.size()).isGreaterThan(20);
   }
 

@@ -352,7 +352,9 @@ public final class AdmissionRuns {
 
   private void batchesKeepALeastSize() {
     loadBesideSlowGroup(/* smallWrites= */ 0);
-    require(queue.bulkUnits() >= 96, "batches have shrunk to " + queue.bulkUnits() + " units");
+    require(
+        queue.bulkUnits(new BitSet()) >= 96,
+        "batches have shrunk to " + queue.bulkUnits(new BitSet()) + " units");
   }
 
   /**
