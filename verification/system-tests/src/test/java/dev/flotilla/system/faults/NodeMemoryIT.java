@@ -134,12 +134,12 @@ final class NodeMemoryIT {
         for (Departure departure : Departure.values()) {
           try (var leaving = new DepartingClient(port, cluster.config().clusterId(), network)) {
             for (int i = 0; i < 3_000; i++) {
-              leaving.client.query(1, readState, stale, Long.MAX_VALUE, 600_000, _ -> {});
+              leaving.client.query(1, readState, stale, Long.MAX_VALUE, null, 600_000, _ -> {});
             }
             await().atMost(TIMEOUT).until(() -> metric(cluster, "raft_proposals_pending") >= 3_000);
             leaving.stopReading();
             for (int i = 0; i < 100; i++) {
-              leaving.client.query(1, readValue, stale, 0, 600_000, _ -> {});
+              leaving.client.query(1, readValue, stale, 0, null, 600_000, _ -> {});
             }
             await().atMost(TIMEOUT).until(() -> metric(cluster, "node_unread_reply_bytes") > 1e6);
             bystander.put("small", departure.name());
