@@ -47,7 +47,7 @@ final class RecordedResultsTest {
   private static final Map<String, String> HASHES_OF_0_3_0 =
       Map.of(
           "events", "f00f5d485fe77b7a",
-          "queries", "49db3f0ef477ee95",
+          "queries", "7622009a3434b997",
           "records", "b9278ba91b6f09aa",
           "restores", "e3515f4d5582e0fa",
           "results", "ae862efd3683810c",
@@ -227,9 +227,9 @@ final class RecordedResultsTest {
                 audit.expectedIndexHash());
     note("states", text.getBytes(UTF_8));
     Survey.Builder survey = Survey.newBuilder().addSlots(MoveSteps.SLOT);
-    note(
-        "queries",
-        MoveSteps.ask(replica, MoveQuery.newBuilder().setSurvey(survey).build()).toByteArray());
+    var sizes = MoveSteps.ask(replica, MoveQuery.newBuilder().setSurvey(survey).build());
+    // The count of requests is no replicated state.
+    note("queries", sizes.toBuilder().clearRequests().build().toByteArray());
     ReadEvents.Builder events =
         ReadEvents.newBuilder()
             .setRevision(replica.machine.applied().index() - 30)

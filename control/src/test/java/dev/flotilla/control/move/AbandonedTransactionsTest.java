@@ -278,7 +278,13 @@ final class AbandonedTransactionsTest implements LockResolver.Node {
       (scene.random.nextBoolean() && txn.commit() == Status.STATUS_OK ? committed : open).add(txn);
     }
     pass(2_000);
-    scene.faults = () -> Fault.values()[Math.max(0, scene.random.nextInt(-8, 5))];
+    // Most attempts of a move fail under these faults, so only their end guarantees the move's.
+    long faultsEndMillis = scene.cluster.millis() + 300_000;
+    scene.faults =
+        () ->
+            scene.cluster.millis() < faultsEndMillis
+                ? Fault.values()[Math.max(0, scene.random.nextInt(-8, 5))]
+                : Fault.NONE;
     startResolver();
     startResolver();
     pass(400);

@@ -64,8 +64,7 @@ public final class JobGrowth {
       return after == null
           || bytes <= 0
           || isLock(after)
-          || after.type() == KeyType.SET
-          || after.type() == KeyType.HASH;
+          || (!after.type().isString() && after.type().waiterKind() == KeyType.WaiterKind.NOBODY);
     }
   }
 
