@@ -3,13 +3,13 @@ package dev.flotilla.redis.lane;
 import com.google.protobuf.ByteString;
 import dev.flotilla.redis.batch.BatchContext;
 import dev.flotilla.redis.job.Job;
+import java.util.ArrayList;
 import java.util.BitSet;
 import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.SequencedSet;
-import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
@@ -83,7 +83,7 @@ public final class ArrivingWaiters {
     if (byKey.isEmpty() || !job.mayWrite() || job.mayBlock()) {
       return prerequisite;
     }
-    Set<CompletableFuture<?>> all = new LinkedHashSet<>();
+    List<CompletableFuture<?>> all = new ArrayList<>();
     for (ByteString key : job.keys) {
       // The probes of a key share a lane, so the last one ends last.
       SequencedSet<Arrival> arrivals = byKey.get(key);
