@@ -36,7 +36,9 @@ final class SilentGroupMutants {
         scripted("lone-batch-interrupted", "a slow group aborts commits that hold up nobody")
             .edit("LaneBatch", "key.jobs > 1", "true"),
         scripted("blocked-client-overtaken", "a later blocking command gets the element")
-            .edit("LaneBatch", "|| anyJob(Job::mayBlock)", ""));
+            .edit("LaneBatch", "|| anyJob(Job::mayBlock)", "")
+            .edit("LaneBatch", "(job.mayBlock() && !job.isProbe && !isLongWait)", "false")
+            .edit("BatchContext", "return job.waiter != null &&", "return false &&"));
   }
 
   private static Mutant hotKey(String name, String what) {

@@ -100,7 +100,8 @@ public final class BatchingRuns {
     cluster.pass(100);
     sendMultis(2);
     expectCommits(1, "for small requests");
-    for (int i = 0; i < 100; i++) {
+    cluster.pass(100);
+    for (int i = 0; i < 250; i++) {
       cluster.send(multi(List.of(hotKey, cluster.keyIn(2), cluster.keyIn(3))), _ -> {});
     }
     expectCommits(1, "for the clients of one key");

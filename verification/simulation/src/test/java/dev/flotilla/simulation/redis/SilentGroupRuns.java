@@ -99,11 +99,18 @@ public final class SilentGroupRuns {
   }
 
   private void aBatchThatHoldsUpNobodyIsNotInterrupted() {
-    cluster.pausedGroup = SILENT_GROUP;
-    send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
-    cluster.pass(NOTICE_MILLIS);
-    cluster.resume();
-    expectCommitAfterReads(0);
+    List<Command> steps = new ArrayList<>();
+    cluster.onCommand = (step, _) -> steps.add(step);
+    for (int paused : List.of(1, SILENT_GROUP)) {
+      cluster.pausedGroup = paused;
+      send(cluster.keyIn(1), cluster.keyIn(SILENT_GROUP));
+      cluster.pass(NOTICE_MILLIS);
+      cluster.resume();
+      expectCommitAfterReads(0);
+      var _ = cluster.awaitCommits();
+    }
+    long prepares = steps.stream().filter(Command::hasPrepare).count();
+    require(prepares == 2, prepares + " Prepares for two commits");
   }
 
   private void anInterruptedReadDoesNotAbortTheCommit() {
