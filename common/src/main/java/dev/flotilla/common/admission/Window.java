@@ -22,7 +22,7 @@ final class Window {
   static final long IDLE_NANOS = 1_000_000_000L;
 
   /** Pauses always leave a window this rate, so that bulk work ends under any load. */
-  private static final int LEAST_UNITS_PER_SECOND = 2_000;
+  private static final int LEAST_UNITS_PER_SECOND = 3_000;
 
   private static final long MAX_PAUSE_NANOS = 250_000_000L;
   private static final int PROBE_UNITS = 16;
