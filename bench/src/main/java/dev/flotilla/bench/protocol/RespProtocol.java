@@ -61,15 +61,23 @@ public record RespProtocol(
 
   /** Creates a protocol that writes with SET and reads with GET. */
   public RespProtocol(int depth, boolean waitsForDisks) {
-    this(SetCommand.INSTANCE, depth, waitsForDisks);
+    this(SetCommand.PLAIN, depth, waitsForDisks);
+  }
+
+  /** Returns a protocol whose SETs expire after an hour. */
+  public static RespProtocol withExpiry() {
+    return new RespProtocol(SetCommand.EXPIRING, 1, /* waitsForDisks= */ false);
   }
 
   private enum SetCommand implements Function<LoadOperation.Set, List<byte[]>> {
-    INSTANCE;
+    PLAIN,
+    EXPIRING;
 
     @Override
     public List<byte[]> apply(LoadOperation.Set set) {
-      return List.of(SET, set.key(), set.value());
+      return this == PLAIN
+          ? List.of(SET, set.key(), set.value())
+          : List.of(SET, set.key(), set.value(), ascii("EX"), ascii("3600"));
     }
   }
 

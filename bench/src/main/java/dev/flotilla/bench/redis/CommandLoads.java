@@ -111,15 +111,9 @@ final class CommandLoads {
   }
 
   CommandLoop setWithExpiry(int port) {
-    byte[] name = ascii("SET");
-    byte[] option = ascii("EX");
-    byte[] seconds = ascii("3600");
     return loop(
         port,
-        new RespProtocol(
-            set -> List.of(name, set.key(), set.value(), option, seconds),
-            1,
-            /* waitsForDisks= */ false),
+        RespProtocol.withExpiry(),
         writes(new Dataset("bench-expiring-", strings.initialCount(), Scale.VALUE_BYTES)));
   }
 
