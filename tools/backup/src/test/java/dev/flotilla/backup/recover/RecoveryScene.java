@@ -77,9 +77,9 @@ final class RecoveryScene implements GroupCalls, StateStore {
   static final SlotTable WANTED =
       Ring.table(List.of(RING.getFirst(), new RingGroup(TARGET, "g2", 1)), 1);
 
-  /** Sized so that, under load, g2 receives its slots in two moves. */
+  /** Sized so that g2 receives its slots in two moves. */
   private static final MoveSettings MOVES =
-      new MoveSettings(1_600, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, Duration.ofSeconds(10));
+      new MoveSettings(400, 1 << 20, 4, 1 << 20, 1 << 10, 1_000, 1 << 30, Duration.ofSeconds(10));
 
   /** The newest history of each group. */
   final SortedMap<Integer, ModelGroup> groups = new TreeMap<>();
