@@ -161,6 +161,8 @@ public final class RedisPort implements AutoCloseable {
             .childOption(ChannelOption.SO_KEEPALIVE, true)
             // A client may half-close after its commands, as nc does, and still read the replies.
             .childOption(ChannelOption.ALLOW_HALF_CLOSURE, true)
+            // A failed reply must not drop the commands that have not been read yet.
+            .childOption(ChannelOption.AUTO_CLOSE, false)
             .childOption(
                 ChannelOption.RECVBUF_ALLOCATOR,
                 new AdaptiveRecvByteBufAllocator(64, FIRST_READ_BYTES, MAX_READ_BYTES)

@@ -12,6 +12,7 @@ import io.netty.buffer.ByteBuf;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelFuture;
 import io.netty.channel.ChannelFutureListener;
+import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
@@ -152,11 +153,13 @@ final class ReplyWriter implements ChannelFutureListener {
 
   @Override
   public void operationComplete(ChannelFuture sent) {
-
     sendingBytes = 0;
     if (!sent.isSuccess()) {
       discard();
-      channel.close();
+      // A client that has gone may have left commands in the socket. Their end closes the channel.
+      if (!(sent.cause() instanceof IOException)) {
+        channel.close();
+      }
       scheduleWrite.run();
     } else if (!writing) {
       buffers.setBlockedBytes(0);
