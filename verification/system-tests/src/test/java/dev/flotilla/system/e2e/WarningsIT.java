@@ -202,11 +202,12 @@ final class WarningsIT {
     admin.post("/api/access", Map.of("action", "enable")).orFail("");
 
     soon(() -> find("log-in-token").sendKeys(token + "\n"));
+    soon(() -> assertThat(find("connection").getText()).isEqualTo("Limited access"));
+    soon(() -> assertThat(browser.getCurrentUrl()).endsWith("/ui/keys"));
+    window.open("overview");
     soon(() ->
         assertThat(find("verdict").getText())
             .isEqualTo("You may not see the state of the cluster"));
-    soon(() -> assertThat(browser.getCurrentUrl()).endsWith("/ui/keys"));
-    window.open("overview");
     assertThat(find("forbidden").getText()).contains("level observe");
     window.open("groups");
     assertThat(find("groups").isDisplayed()).isFalse();
