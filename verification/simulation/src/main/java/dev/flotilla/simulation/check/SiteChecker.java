@@ -109,12 +109,16 @@ public final class SiteChecker {
         });
   }
 
-  /** Checks the group's voters once its membership is settled (committed, and not joint). */
+  /**
+   * Checks the group's voters once its membership is settled (committed, and not joint). Until a
+   * new group has registered its replicas, a majority of them is not enough to elect a leader.
+   */
   private void checkVoters(int group) {
     CoreStatus leader = world.leaderStatus(group);
     Voters before = voters.get(group);
     if (leader == null
         || !leader.membershipSettled()
+        || (leader.incarnation() != 0 && !leader.membership().isInitialised())
         || (before != null && leader.commitIndex() < before.index)) {
       return;
     }
