@@ -129,10 +129,11 @@ public final class BatchingRuns {
     require(cluster.commits() > 0, "an earlier pause kept the lane from proceeding");
   }
 
+  /** A batch of short pipelines would stall as soon as the group is late, whatever its length. */
   private void sendLongBatchToPausedGroup() {
     forgetSmallRequests();
     cluster.pausedGroup = 5;
-    sendPipelines(FULL_COMMIT, _ -> hotKey);
+    sendPipelines(FULL_COMMIT / 2, 2 * PIPELINE_LENGTH, _ -> hotKey);
   }
 
   private void aLongBatchThatMeetsALockIsDivided() {
@@ -174,9 +175,13 @@ public final class BatchingRuns {
 
   /** Sends pipelines over all groups but the last. Those with the same last key share a lane. */
   private void sendPipelines(int count, IntFunction<String> lastKey) {
+    sendPipelines(count, PIPELINE_LENGTH, lastKey);
+  }
+
+  private void sendPipelines(int count, int length, IntFunction<String> lastKey) {
     for (int i = 0; i < count; i++) {
       Stream<String> ownKeys =
-          IntStream.range(1, PIPELINE_LENGTH).mapToObj(j -> cluster.keyIn(1 + j % (GROUPS - 1)));
+          IntStream.range(1, length).mapToObj(j -> cluster.keyIn(1 + j % (GROUPS - 1)));
       Stream<String> keys = Stream.concat(ownKeys, Stream.of(lastKey.apply(i)));
       cluster.send(keys.map(key -> "SET " + key + " 0").toList(), _ -> {});
     }
