@@ -6,12 +6,16 @@ import java.util.concurrent.atomic.LongAdder;
 
 /**
  * Lends the write-back memory of a process's idle replicas to those whose records do not fit into
- * their own. A resize empties a cache, so sizes change only after seconds, and only by much. A
- * cache grows only by what others have already given up. Thread-safe.
+ * their own. A resize empties a cache, and the new one often needs a full garbage collection. So
+ * sizes change only under a load that has been uneven for seconds, and only by much. A cache grows
+ * only by what others have already given up. Thread-safe.
  */
 public final class CachePool {
   /** With fewer lookups in a second, even misses alone would take little of a thread's time. */
   private static final int BUSY_LOOKUPS = 1_000;
+
+  /** A replica with this part of the busiest one's lookups shares its load, and is busy too. */
+  private static final int BUSY_ONE_IN = 8;
 
   private static final int SECONDS_TO_LEND = 3;
   private static final int SECONDS_TO_RECLAIM = 2;
@@ -39,7 +43,19 @@ public final class CachePool {
    * thread. Call this once a second.
    */
   public synchronized boolean rebalance() {
-    members.forEach(Member::endSecond);
+    members.forEach(member -> member.lastLookups = member.lookups.sumThenReset());
+    long most = members.stream().mapToLong(member -> member.lastLookups).max().orElse(0);
+    boolean hasLoad = most >= BUSY_LOOKUPS;
+    long busyLookups = hasLoad ? Math.min(BUSY_LOOKUPS, most / BUSY_ONE_IN) : BUSY_LOOKUPS;
+    members.forEach(member -> member.endSecond(member.lastLookups >= busyLookups));
+    if (hasLoad) {
+      chooseTargets();
+    }
+    markDueResizes();
+    return members.stream().anyMatch(Member::isResizeDue);
+  }
+
+  private void chooseTargets() {
     if (members.stream().anyMatch(member -> member.borrows && !member.isIdle())) {
       members.stream().filter(Member::isIdle).forEach(member -> member.borrows = false);
     }
@@ -61,12 +77,10 @@ public final class CachePool {
         member.secondsUntilLending = SECONDS_TO_LEND_AGAIN;
       }
     }
-    markDueResizes();
-    return members.stream().anyMatch(Member::isResizeDue);
   }
 
   private static boolean isMuchMore(long bytes, int than) {
-    return bytes >= than + than / 4L;
+    return bytes >= than + than / 2L;
   }
 
   private long freeBytes() {
@@ -94,6 +108,7 @@ public final class CachePool {
     private volatile boolean isResizeDue;
 
     // The pool guards the remaining fields.
+    private long lastLookups;
     private int heldBytes;
     private int targetBytes;
     private boolean isOpen;
@@ -108,8 +123,8 @@ public final class CachePool {
       this.targetBytes = ownBytes;
     }
 
-    private void endSecond() {
-      busySeconds = lookups.sumThenReset() >= BUSY_LOOKUPS ? busySeconds + 1 : 0;
+    private void endSecond(boolean wasBusy) {
+      busySeconds = wasBusy ? busySeconds + 1 : 0;
       boolean isBusy = busySeconds >= (isIdle() ? SECONDS_TO_RECLAIM : 1);
       idleSeconds = isBusy ? 0 : Math.min(idleSeconds + 1, SECONDS_TO_LEND);
       secondsUntilLending = Math.max(0, secondsUntilLending - 1);

@@ -70,6 +70,27 @@ final class CachePoolTest {
   }
 
   @Test
+  void anEvenLoadThatIsHardlyBusyMovesNothing() {
+    for (int second = 0; second < 20; second++) {
+      for (int i = 0; i < 3; i++) {
+        replicas.get(i).share.recordUse(1_100 - 100 * i);
+        replicas.get(i).share.recordMiss(OWN);
+      }
+      after(1);
+    }
+
+    assertThat(replicas).allMatch(replica -> replica.resizes == 0);
+  }
+
+  @Test
+  void nothingMovesOnceTheLoadHasEnded() {
+    after(3, Load.MISSES, Load.NONE, Load.NONE);
+    assertThat(after(2, Load.HITS, Load.HITS, Load.HITS)).containsExactly(16, 16, 16);
+
+    assertThat(after(60, Load.NONE, Load.NONE, Load.NONE)).containsExactly(16, 16, 16);
+  }
+
+  @Test
   void anIdleBorrowerKeepsItsCacheUntilAnotherMisses() {
     after(3, Load.MISSES, Load.NONE, Load.NONE);
     assertThat(after(10, Load.NONE, Load.NONE, Load.NONE)).containsExactly(44, 2, 2);
