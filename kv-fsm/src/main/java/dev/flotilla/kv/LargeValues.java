@@ -4,9 +4,11 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.common.operation.ValueLimits;
 import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.state.RecordHash;
+import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
+import java.util.function.IntFunction;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -44,20 +46,26 @@ public final class LargeValues {
 
   private final long maxBytes;
   private final ReferenceFactory references;
-  private final SequencedMap<Long, CachedValue> values = new LinkedHashMap<>();
-  private long bytes;
-  private long lastId;
+  private final ValueRing written;
   private final SequencedMap<Version, CachedValue> reads = new LinkedHashMap<>();
   private long readBytes;
 
-  /** Creates a cache with strong references, in which only newer values evict a value. */
+  /** Creates a cache on the heap, in which only newer values evict a value. */
   LargeValues(long maxBytes) {
-    this(maxBytes, value -> () -> value);
+    this(maxBytes, ByteBuffer::allocate, value -> () -> value);
   }
 
-  public LargeValues(long maxBytes, ReferenceFactory references) {
+  /**
+   * Creates a cache.
+   *
+   * @param allocator allocates memory for the written values, which is never released
+   * @param references wraps the values that were read
+   */
+  public LargeValues(
+      long maxBytes, IntFunction<ByteBuffer> allocator, ReferenceFactory references) {
     this.references = references;
     this.maxBytes = Math.max(MIN_BYTES, maxBytes);
+    this.written = new ValueRing(this.maxBytes, allocator);
   }
 
   /** Returns whether a value is kept here rather than in a history of the given size. */
@@ -84,9 +92,8 @@ public final class LargeValues {
   }
 
   /** Adds a value and returns its id. */
-  synchronized long add(ByteString value) {
-    bytes = put(values, bytes, ++lastId, value);
-    return lastId;
+  long add(ByteString value) {
+    return written.add(value);
   }
 
   /** Returns the value of a stored string, which is loaded unless it was read recently. */
@@ -99,28 +106,23 @@ public final class LargeValues {
     }
     if (value == null) {
       value = string.value();
-      synchronized (this) {
-        readBytes = put(reads, readBytes, version, value);
-      }
+      remember(version, value);
     }
     return value;
   }
 
-  /** Adds an entry to a map of the given size, evicts the oldest, and returns the new size. */
-  private <K> long put(SequencedMap<K, CachedValue> map, long oldBytes, K key, ByteString value) {
+  private synchronized void remember(Version version, ByteString value) {
     CachedValue entry =
         new CachedValue(references.wrap(value), Math.max(value.size(), MIN_ENTRY_BYTES));
-    CachedValue replaced = map.putLast(key, entry);
-    long newBytes = oldBytes + entry.bytes - (replaced == null ? 0 : replaced.bytes);
-    while (newBytes > maxBytes) {
-      newBytes -= map.pollFirstEntry().getValue().bytes;
+    CachedValue replaced = reads.putLast(version, entry);
+    readBytes += entry.bytes - (replaced == null ? 0 : replaced.bytes);
+    while (readBytes > maxBytes) {
+      readBytes -= reads.pollFirstEntry().getValue().bytes;
     }
-    return newBytes;
   }
 
   /** Returns the value with the given id, or null if it has been evicted. */
-  synchronized @Nullable ByteString get(long id) {
-    CachedValue cached = values.get(id);
-    return cached == null ? null : cached.value.get();
+  @Nullable ByteString get(long id) {
+    return written.get(id);
   }
 }

@@ -203,7 +203,7 @@ class ChangeHistoryTest {
     assertThat(missed.getStatus()).isEqualTo(Status.STATUS_COMPACTED);
     assertThat(missed.getCompactRevision()).isEqualTo(3);
     Event kept = small.read(all.setRevision(3).build()).getEvents().getEvents(0);
-    assertThat(kept.getKv().getValue()).isSameAs(largest);
+    assertThat(kept.getKv().getValue()).isEqualTo(largest);
     assertThat(kept.getExpired()).isFalse();
 
     all.setRevision(1);

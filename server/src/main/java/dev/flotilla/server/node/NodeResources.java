@@ -13,6 +13,7 @@ import dev.flotilla.raft.env.NodeMemory;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.layout.CurrentLayout;
 import java.io.IOException;
+import java.lang.foreign.Arena;
 import java.lang.ref.SoftReference;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -37,6 +38,7 @@ import org.slf4j.LoggerFactory;
  * @param flushes runs the background flushes of the write-back caches
  * @param reclaims reclaims the disk space of deleted records
  * @param largeValues the recently written large values, from which watch events get theirs
+ * @param offHeap the memory of {@code largeValues}
  */
 public record NodeResources(
     Network network,
@@ -48,6 +50,7 @@ public record NodeResources(
     NodeMemory memory,
     CacheBudget caches,
     LargeValues largeValues,
+    Arena offHeap,
     LockMemory locks)
     implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(NodeResources.class);
@@ -106,6 +109,7 @@ public record NodeResources(
     }
     RocksDbResources engines = new RocksDbResources(size.rocksDbOptions(), bootId());
     ExecutorService readers = startReaders();
+    Arena offHeap = Arena.ofShared();
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
@@ -115,7 +119,8 @@ public record NodeResources(
         reclaims(engines, caches, nodes.getFirst().id()),
         memory,
         caches,
-        largeValues(size),
+        largeValues(size, offHeap),
+        offHeap,
         new LockMemory(size.heapBytes() / LOCKS_HEAP_DIVISOR));
   }
 
@@ -144,12 +149,13 @@ public record NodeResources(
   }
 
   /**
-   * Creates the cache of large values. The values are softly referenced, so that the garbage
-   * collector can drop them under memory pressure.
+   * Creates the cache of large values. Those that were read are softly referenced, so that the
+   * garbage collector can drop them under memory pressure.
    */
-  private static LargeValues largeValues(ProcessSize size) {
+  private static LargeValues largeValues(ProcessSize size, Arena offHeap) {
     return new LargeValues(
         Math.min(size.heapBytes() / LARGE_VALUES_HEAP_DIVISOR, MAX_LARGE_VALUES_BYTES),
+        bytes -> offHeap.allocate(bytes).asByteBuffer(),
         value -> new SoftReference<>(value)::get);
   }
 
@@ -203,5 +209,6 @@ public record NodeResources(
     flushes.close();
     reclaims.close();
     engines.close();
+    offHeap.close();
   }
 }

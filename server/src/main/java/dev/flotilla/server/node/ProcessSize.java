@@ -90,7 +90,7 @@ public record ProcessSize(
 
   /**
    * Adds up the rest of a node's heap. Partial messages are in direct memory, and the garbage
-   * collector may drop the large values that watches read.
+   * collector may drop the large values that were read last.
    */
   long heapBytesOutsidePool() {
     // An estimate of the copies that exist while entries are written and applied, queries are
@@ -111,8 +111,8 @@ public record ProcessSize(
 
   /**
    * Returns the RocksDB options. RocksDB's cache gets three quarters of the memory that the JVM
-   * leaves. The remainder covers what the cache does not account for: allocator overhead and
-   * compaction buffers.
+   * leaves. The remainder covers what the cache does not account for: allocator overhead,
+   * compaction buffers and the large values that watches read.
    */
   RocksDbResources.Options rocksDbOptions() {
     if (memoryBytes == 0) {
