@@ -172,7 +172,7 @@ public final class CachePool {
     }
 
     @Override
-    public void recordMiss(int bytes) {
+    public void recordMiss(long bytes) {
       missedBytes.add(bytes);
     }
 

@@ -13,8 +13,8 @@ public interface CacheShare {
   /** Counts lookups, or writes of about the same cost. */
   default void recordUse(long lookups) {}
 
-  /** Counts the size of a record that had to be read from the engine below the cache. */
-  default void recordMiss(int bytes) {}
+  /** Counts the size of records that were read from the engine again, for lack of room. */
+  default void recordMiss(long bytes) {}
 
   /** Says that the engine has dropped its cache, and takes no new one for now. */
   default void giveBack() {}

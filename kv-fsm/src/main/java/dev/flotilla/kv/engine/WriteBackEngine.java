@@ -74,6 +74,7 @@ public final class WriteBackEngine implements KvEngine {
 
   private final ReadPool reads;
   private final CacheShare share;
+  private final RepeatedMisses repeatedMisses;
   private ShortLivedRecords shortLived;
 
   /** Whether a background write has been started, so that a resize waits for few records. */
@@ -150,6 +151,7 @@ public final class WriteBackEngine implements KvEngine {
       KvEngine engine, Executor executor, ReadPool reads, CacheShare share, int scannedPrefix) {
     int bytes = share.takeBytes();
     this.share = share;
+    this.repeatedMisses = new RepeatedMisses(bytes);
     this.engine = engine;
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
@@ -189,7 +191,7 @@ public final class WriteBackEngine implements KvEngine {
     hitsSinceMiss = 0;
     byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key) && openScans == 0) {
-      share.recordMiss(stored == null ? 0 : stored.length);
+      share.recordMiss(stored == null ? 0 : (long) stored.length * repeatedMisses.countFor(key));
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;

@@ -8,8 +8,10 @@ import dev.flotilla.raft.env.DiskFullException;
 import dev.flotilla.raft.env.SimulatedDisk;
 import java.io.IOException;
 import java.util.ArrayDeque;
+import java.util.List;
 import java.util.Queue;
 import java.util.concurrent.CancellationException;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 
@@ -77,6 +79,33 @@ final class DeferredWritesTest {
       assertThat(resized.get(bytes("a"))).isEqualTo(bytes("1"));
       assertThat(resized.get(bytes("b"))).isEqualTo(bytes("2"));
       assertThat(resized.get(bytes("c"))).isEqualTo(bytes("3"));
+    }
+  }
+
+  @Test
+  void onlyRecordsThatAreReadAgainAskForALargerCache() {
+    long[] missedBytes = {0};
+    CacheShare share =
+        new CacheShare() {
+          @Override
+          public int takeBytes() {
+            return 256 << 10;
+          }
+
+          @Override
+          public void recordMiss(long bytes) {
+            missedBytes[0] += bytes;
+          }
+        };
+    List<byte[]> keys = IntStream.range(0, 1_000).mapToObj(i -> bytes("a" + i)).toList();
+    keys.forEach(key -> below.write(new KvBatch().put(key, new byte[1_000])));
+    try (KvEngine small =
+        new WriteBackEngine(below, Runnable::run, ReadPool.NONE, share, 'k' << 8)) {
+      keys.forEach(small::get);
+      assertThat(missedBytes[0]).isZero();
+
+      keys.forEach(small::get);
+      assertThat(missedBytes[0]).isBetween(250_000L, 1_500_000L);
     }
   }
 
