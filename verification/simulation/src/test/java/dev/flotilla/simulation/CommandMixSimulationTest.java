@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenario.Feature;
+import dev.flotilla.simulation.redis.ArrivingWaiterRuns;
 import dev.flotilla.simulation.redis.LeftoverRuns;
 import dev.flotilla.simulation.redis.MarkRuns;
 import dev.flotilla.simulation.redis.RangeLockRuns;
@@ -83,6 +84,16 @@ class CommandMixSimulationTest {
   @Test
   void whatIsLeftBehindHasNoEffect() {
     LeftoverRuns.checkEachRule();
+  }
+
+  @Test
+  void aWriteFollowsThePopThatCameBeforeIt() {
+    ArrivingWaiterRuns.pushFollowsSlowPop();
+  }
+
+  @Test
+  void aCallReachesEveryLiveBalancer() {
+    BalancerCallRuns.checkEachRule();
   }
 
   @ParameterizedTest

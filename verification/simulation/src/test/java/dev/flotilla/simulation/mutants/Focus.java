@@ -6,6 +6,7 @@ import dev.flotilla.common.net.ReconnectStormRun;
 import dev.flotilla.simulation.AdminWorkRuns;
 import dev.flotilla.simulation.AdmissionRuns;
 import dev.flotilla.simulation.BackpressureRuns;
+import dev.flotilla.simulation.BalancerCallRuns;
 import dev.flotilla.simulation.CachedRuns;
 import dev.flotilla.simulation.CatchUpRuns;
 import dev.flotilla.simulation.ContendedRuns;
@@ -23,6 +24,7 @@ import dev.flotilla.simulation.Simulation;
 import dev.flotilla.simulation.SiteRuns;
 import dev.flotilla.simulation.WriteBackRuns;
 import dev.flotilla.simulation.faults.Fault.Kind;
+import dev.flotilla.simulation.redis.ArrivingWaiterRuns;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.FlushedStreamRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
@@ -385,6 +387,8 @@ enum Focus {
   CUT_WATCHES(
       new Script(
           seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.cuts(seed)))),
+  ARRIVING_WAITERS(new Bounds(_ -> ArrivingWaiterRuns.pushFollowsSlowPop())),
+  BALANCER_CALLS(new Bounds(_ -> BalancerCallRuns.checkEachRule())),
   LEFTOVERS(new Bounds(_ -> LeftoverRuns.checkEachRule())),
   MARK_RULES(new Bounds(MarkRuns::checkOneRule)),
   RANGE_LOCK_RULES(new Bounds(RangeLockRuns::checkOneRule)),

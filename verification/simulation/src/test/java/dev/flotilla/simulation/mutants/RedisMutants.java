@@ -43,6 +43,18 @@ final class RedisMutants {
         of("redis-dead-balancer-counted", Focus.LEFTOVERS, "a dead balancer's subscribers count")
             .within(1)
             .edit("Roster", "!alive.contains(balancer)", "false"),
+        of("redis-call-before-roster", Focus.BALANCER_CALLS, "a new balancer lists only itself")
+            .within(1)
+            .edit("BalancerCalls", "known.revision() == 0", "false"),
+        of("redis-call-skips-slow", Focus.BALANCER_CALLS, "CLIENT LIST leaves out a balancer")
+            .within(1)
+            .edit("BalancerCalls", "roster.get().registrationOf(callee) != 0", "false"),
+        of("redis-call-awaits-dead", Focus.BALANCER_CALLS, "a dead balancer fails CLIENT KILL")
+            .within(1)
+            .edit("BalancerCalls", "roster.get().registrationOf(callee) != 0", "true"),
+        of("redis-push-overtakes-pop", Focus.ARRIVING_WAITERS, "a write passes an unparked pop")
+            .within(1)
+            .edit("ArrivingWaiters", "if (byKey.isEmpty() ||", "if (byKey.size() >= 0 ||"),
         of("redis-waiters-stay-out", Focus.BLOCKED_CLIENTS, "a batch commits without its waiters")
             .edit("BatchWaiters", "if (missing.isEmpty()) {", "if (missing.size() >= 0) {"),
         of("redis-waiters-run-once", Focus.BLOCKED_CLIENTS, "waiters run only before the push")

@@ -30,7 +30,9 @@ class SpinModelsIT {
         "deadlock.pml",
         "turns.pml",
         "commits.pml",
-        "order.pml");
+        "order.pml",
+        "waiters.pml",
+        "counts.pml");
   }
 
   private static String source(String model) throws IOException {
