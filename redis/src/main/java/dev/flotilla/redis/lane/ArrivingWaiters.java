@@ -9,8 +9,9 @@ import java.util.HashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.SequencedSet;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,7 +22,36 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ArrivingWaiters {
   private final BatchContext context;
-  private final Map<ByteString, SequencedSet<Arrival>> byKey = new HashMap<>();
+  private final Map<ByteString, KeyArrivals> byKey = new HashMap<>();
+
+  /** The arrivals on one key. Writes share the wait, so that a crowd of both stays cheap. */
+  private static final class KeyArrivals {
+    private final Set<Arrival> unawaited = new LinkedHashSet<>();
+    private CompletableFuture<?> awaited = CompletableFuture.allOf();
+    private int count;
+
+    void add(Arrival arrival) {
+      unawaited.add(arrival);
+      count++;
+    }
+
+    /** Returns whether others remain. */
+    boolean remove(Arrival arrival) {
+      unawaited.remove(arrival);
+      return --count > 0;
+    }
+
+    CompletableFuture<?> await() {
+      if (!unawaited.isEmpty()) {
+        awaited =
+            CompletableFuture.allOf(
+                Stream.concat(Stream.of(awaited), unawaited.stream().map(Arrival::await))
+                    .toArray(CompletableFuture<?>[]::new));
+        unawaited.clear();
+      }
+      return awaited;
+    }
+  }
 
   /** One command's way into the wait queues. */
   public final class Arrival {
@@ -37,7 +67,7 @@ public final class ArrivingWaiters {
     public void end() {
       if (ended.complete(true)) {
         for (ByteString key : keys) {
-          byKey.computeIfPresent(key, (_, all) -> all.remove(this) && all.isEmpty() ? null : all);
+          byKey.computeIfPresent(key, (_, all) -> all.remove(this) ? all : null);
         }
       }
     }
@@ -74,7 +104,7 @@ public final class ArrivingWaiters {
 
   public Arrival add(List<ByteString> keys) {
     Arrival arrival = new Arrival(keys);
-    keys.forEach(key -> byKey.computeIfAbsent(key, _ -> new LinkedHashSet<>()).add(arrival));
+    keys.forEach(key -> byKey.computeIfAbsent(key, _ -> new KeyArrivals()).add(arrival));
     return arrival;
   }
 
@@ -85,10 +115,9 @@ public final class ArrivingWaiters {
     }
     List<CompletableFuture<?>> all = new ArrayList<>();
     for (ByteString key : job.keys) {
-      // The probes of a key share a lane, so the last one ends last.
-      SequencedSet<Arrival> arrivals = byKey.get(key);
+      KeyArrivals arrivals = byKey.get(key);
       if (arrivals != null) {
-        all.add(arrivals.getLast().await());
+        all.add(arrivals.await());
       }
     }
     if (prerequisite != null) {

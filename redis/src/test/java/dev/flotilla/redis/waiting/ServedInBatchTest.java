@@ -100,6 +100,26 @@ class ServedInBatchTest {
   }
 
   @Test
+  void aPipelineStillFollowsAPopWhenALaterPopIsGone() {
+    redis.groups.rollCallDelay = Duration.ofMillis(400);
+    Client waiter = balancer.connect();
+    Client leaving = balancer.connect();
+    Client pusher = balancer.connect();
+    waiter.send("BLPOP q 0");
+    leaving.send("BLPOP q 0");
+    redis.advance(Duration.ofMillis(1));
+    redis.groups.rollCallDelay = Duration.ZERO;
+    pusher.send("LPUSH q a");
+    pusher.send("DEL q");
+    redis.advance(Duration.ofMillis(1));
+
+    leaving.session.close();
+    redis.advance(Duration.ofSeconds(1));
+
+    assertThat(replies(List.of(waiter))).isEqualTo("[q, a]");
+  }
+
+  @Test
   void aPushDoesNotWaitForTheDeadGroupOfAPopThatIsNotBlockedYet() {
     String healthy = redis.groups.keyIn(1, "q");
     redis.groups.set(2, Trouble.DOWN);
