@@ -485,6 +485,9 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     if (!refusedPipeline.delaysReplies()) {
       writer.write();
     }
+    if (writer.isDiscarding()) {
+      onClientGone();
+    }
     updateReservations();
     boolean ending = state == State.FINISHING;
     if (ending) {
@@ -508,6 +511,15 @@ final class RedisConnection extends ChannelInboundHandlerAdapter implements Clie
     }
     if (tlsCloseDelay != null && input != Input.ENDED) {
       tlsCloseDelay.releaseIfDrained();
+    }
+  }
+
+  /** Closes the channel only when all commands that the client has left in it have been read. */
+  private void onClientGone() {
+    if (input == Input.ENDED) {
+      channel.close();
+    } else {
+      client.session.endInput(Presence.SENT_AND_CLOSED);
     }
   }
 

@@ -156,7 +156,7 @@ final class ReplyWriter implements ChannelFutureListener {
     sendingBytes = 0;
     if (!sent.isSuccess()) {
       discard();
-      // A client that has gone may have left commands in the socket. Their end closes the channel.
+      // A client that has gone may have left commands in the socket, which must still be read.
       if (!(sent.cause() instanceof IOException)) {
         channel.close();
       }
