@@ -48,7 +48,8 @@ public final class CachePool {
     boolean hasLoad = most >= BUSY_LOOKUPS;
     long busyLookups = hasLoad ? Math.min(BUSY_LOOKUPS, most / BUSY_ONE_IN) : BUSY_LOOKUPS;
     members.forEach(member -> member.endSecond(member.lastLookups >= busyLookups));
-    if (hasLoad) {
+    // Memory is overdrawn if a lender has been deleted.
+    if (hasLoad || freeBytes() < 0) {
       chooseTargets();
     }
     markDueResizes();

@@ -191,7 +191,7 @@ public final class WriteBackEngine implements KvEngine {
     hitsSinceMiss = 0;
     byte[] stored = reads.read(engine, key);
     if (!isFrequentlyScanned(key) && openScans == 0) {
-      share.recordMiss(stored == null ? 0 : (long) stored.length * repeatedMisses.countFor(key));
+      share.recordMiss(stored == null ? 0 : repeatedMisses.bytesFor(key, stored.length));
       cacheClean(key, stored == null ? KvEngine.ABSENT : stored);
     }
     return stored;

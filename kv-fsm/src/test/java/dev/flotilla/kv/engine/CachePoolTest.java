@@ -73,7 +73,7 @@ final class CachePoolTest {
   void anEvenLoadThatIsHardlyBusyMovesNothing() {
     for (int second = 0; second < 20; second++) {
       for (int i = 0; i < 3; i++) {
-        replicas.get(i).share.recordUse(1_100 - 100 * i);
+        replicas.get(i).share.recordUse(i == 0 ? 1_100 : 900);
         replicas.get(i).share.recordMiss(OWN);
       }
       after(1);
@@ -104,6 +104,14 @@ final class CachePoolTest {
       after(2, Load.MISSES, Load.HITS, Load.HITS);
     }
     assertThat(replicas.getFirst().resizes).isLessThanOrEqualTo(4);
+  }
+
+  @Test
+  void anIdleBorrowerReturnsTheMemoryOfDeletedLenders() {
+    after(3, Load.MISSES, Load.NONE, Load.NONE);
+    replicas.subList(1, 3).forEach(lender -> lender.share.leave());
+
+    assertThat(after(1).getFirst()).isEqualTo(16);
   }
 
   @Test
