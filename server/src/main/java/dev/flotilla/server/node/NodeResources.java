@@ -64,8 +64,6 @@ public record NodeResources(
   private static final int MAX_QUEUED_READ_TASKS = 8_192;
 
   private static final int LOCKS_HEAP_DIVISOR = 16;
-  private static final int LARGE_VALUES_HEAP_DIVISOR = 8;
-  private static final long MAX_LARGE_VALUES_BYTES = 128 << 20;
 
   /**
    * Creates the resources and loads RocksDB's native library. The library is extracted into the
@@ -154,7 +152,7 @@ public record NodeResources(
    */
   private static LargeValues largeValues(ProcessSize size, Arena offHeap) {
     return new LargeValues(
-        Math.min(size.heapBytes() / LARGE_VALUES_HEAP_DIVISOR, MAX_LARGE_VALUES_BYTES),
+        size.largeValuesBytes(),
         bytes -> offHeap.allocate(bytes).asByteBuffer(),
         value -> new SoftReference<>(value)::get);
   }

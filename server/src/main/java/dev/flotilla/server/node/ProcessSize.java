@@ -49,6 +49,8 @@ public record ProcessSize(
 
   private static final long MIN_CACHE_BYTES = 8 * MIB;
 
+  private static final long MAX_LARGE_VALUES_BYTES = 128 * MIB;
+
   private static final long MIN_ENGINE_BYTES = 48 * MIB;
   private static final long MAX_MEMTABLE_BYTES = 2_048 * MIB;
 
@@ -107,6 +109,11 @@ public record ProcessSize(
   long networkBufferBytes() {
     long bytes = directBytes == 0 ? heapBytes / 8 : Math.min(heapBytes / 8, directBytes / 4);
     return Math.max(MIN_BUFFER_BYTES, bytes);
+  }
+
+  /** Returns the memory outside the heap for the large values that watches read. */
+  long largeValuesBytes() {
+    return Math.min(memoryBytes == 0 ? heapBytes / 8 : memoryBytes / 32, MAX_LARGE_VALUES_BYTES);
   }
 
   /**
