@@ -8,7 +8,7 @@
  * are:
  *
  * <ul>
- *   <li><b>Keys.</b> {@code ASYNC} behaves like {@code SYNC}. SCAN examines 100 to 10,000 keys per
+ *   <li><b>Keys.</b> {@code SYNC} behaves like {@code ASYNC}. SCAN examines 100 to 10,000 keys per
  *       call, and in a script 1,000 or more, in byte order. RANDOMKEY is uniform only while the
  *       database has at most 256 keys. OBJECT ENCODING reports the encoding that Redis would choose
  *       for a new value of that size. CLIENT NO-TOUCH is refused while a storage quota with
