@@ -1,5 +1,6 @@
 package dev.flotilla.redis.lane;
 
+import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer.Failed;
 import dev.flotilla.common.admission.AdmissionQueue;
 import dev.flotilla.common.admission.Presence;
@@ -218,5 +219,9 @@ public final class LaneScheduler {
   /** Returns whether no job is in a lane or holds memory. */
   public boolean isIdle() {
     return lanes.isEmpty() && context.environment.memory().usedBytes(Account.COMMANDS) == 0;
+  }
+
+  public boolean needsDownGroup(List<ByteString> keys) {
+    return context.needsDownGroup(keys);
   }
 }

@@ -7,6 +7,7 @@ import dev.flotilla.redis.job.JobResult;
 import dev.flotilla.redis.job.JobSource;
 import dev.flotilla.redis.lane.ArrivingWaiters;
 import dev.flotilla.redis.resp.Reply;
+import dev.flotilla.redis.runtime.CommandOutcome;
 import dev.flotilla.redis.view.KeyPermissions;
 import dev.flotilla.redis.waiting.Wait;
 import dev.flotilla.redis.waiting.Waiter;
@@ -183,7 +184,11 @@ final class BlockingJob implements Waiter.Command {
       submitToLane(this::onResult);
     } else if (failingSinceNanos != null && now - failingSinceNanos < RETRY_NANOS) {
       context.link().fromEngine().execute(onBlocked);
-      retry();
+      if (keepsTurnAfter(result.outcome())) {
+        submitToLane(this::onResult);
+      } else {
+        retry();
+      }
     } else if (unserved == null) {
       complete(result.reply());
     } else if (waiter != null) {
@@ -203,6 +208,14 @@ final class BlockingJob implements Waiter.Command {
       // A key may have been written between the command's read and its parking.
       context.waiters().wakeIfChanged(parked);
     }
+  }
+
+  /** Returns false if staying in the wait queues could hold up those who need only other keys. */
+  private boolean keepsTurnAfter(CommandOutcome failure) {
+    return waiter != null
+        && (command.keys().size() == 1
+            || (failure == CommandOutcome.GROUP_DOWN
+                && !context.lanes().needsDownGroup(command.keys())));
   }
 
   private Waiter park(JobResult empty) {

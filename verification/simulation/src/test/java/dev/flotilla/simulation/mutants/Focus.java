@@ -388,6 +388,9 @@ enum Focus {
       new Script(
           seed -> ContendedRuns.ofMix(Scenario.Feature.REDIS_WATCHES, ContendedRuns.cuts(seed)))),
   ARRIVING_WAITERS(new Bounds(_ -> ArrivingWaiterRuns.pushFollowsSlowPop())),
+  REFUSED_WAITERS(
+      new Script(seed ->
+          ContendedRuns.ofMix(Scenario.Feature.REDIS_WAITERS, ContendedRuns.slowCommits(seed)))),
   BALANCER_CALLS(new Bounds(_ -> BalancerCallRuns.checkEachRule())),
   LEFTOVERS(new Bounds(_ -> LeftoverRuns.checkEachRule())),
   MARK_RULES(new Bounds(MarkRuns::checkOneRule)),

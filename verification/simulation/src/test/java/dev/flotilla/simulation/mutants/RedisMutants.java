@@ -55,6 +55,8 @@ final class RedisMutants {
         of("redis-push-overtakes-pop", Focus.ARRIVING_WAITERS, "a write passes an unparked pop")
             .within(1)
             .edit("ArrivingWaiters", "if (byKey.isEmpty() ||", "if (byKey.size() >= 0 ||"),
+        of("redis-refused-pop-loses-turn", Focus.REFUSED_WAITERS, "a failed commit costs the turn")
+            .edit("BlockingJob", "if (keepsTurnAfter(result.outcome())) {", "if (false) {"),
         of("redis-waiters-stay-out", Focus.BLOCKED_CLIENTS, "a batch commits without its waiters")
             .edit("BatchWaiters", "if (missing.isEmpty()) {", "if (missing.size() >= 0) {"),
         of("redis-waiters-run-once", Focus.BLOCKED_CLIENTS, "waiters run only before the push")
