@@ -6,6 +6,8 @@ import ch.qos.logback.classic.Level;
 import ch.qos.logback.classic.Logger;
 import dev.flotilla.simulation.Scenario.Feature;
 import dev.flotilla.simulation.redis.ArrivingWaiterRuns;
+import dev.flotilla.simulation.redis.FrozenSlotRuns;
+import dev.flotilla.simulation.redis.KeyCountRuns;
 import dev.flotilla.simulation.redis.LeftoverRuns;
 import dev.flotilla.simulation.redis.MarkRuns;
 import dev.flotilla.simulation.redis.RangeLockRuns;
@@ -89,6 +91,12 @@ class CommandMixSimulationTest {
   @Test
   void aWriteFollowsThePopThatCameBeforeIt() {
     ArrivingWaiterRuns.pushFollowsSlowPop();
+  }
+
+  @Test
+  void slotsInAHandoverAreCountedOnceAndNotWritten() {
+    KeyCountRuns.checkEachRule();
+    FrozenSlotRuns.transactionMeetsFreeze();
   }
 
   @Test

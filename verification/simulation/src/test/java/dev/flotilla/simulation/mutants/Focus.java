@@ -27,8 +27,10 @@ import dev.flotilla.simulation.faults.Fault.Kind;
 import dev.flotilla.simulation.redis.ArrivingWaiterRuns;
 import dev.flotilla.simulation.redis.BatchingRuns;
 import dev.flotilla.simulation.redis.FlushedStreamRuns;
+import dev.flotilla.simulation.redis.FrozenSlotRuns;
 import dev.flotilla.simulation.redis.HotKeyPauseRuns;
 import dev.flotilla.simulation.redis.IncrementRuns;
+import dev.flotilla.simulation.redis.KeyCountRuns;
 import dev.flotilla.simulation.redis.LargeJobQueueRuns;
 import dev.flotilla.simulation.redis.LargeValueRuns;
 import dev.flotilla.simulation.redis.LateFailureRuns;
@@ -391,6 +393,8 @@ enum Focus {
   REFUSED_WAITERS(
       new Script(seed ->
           ContendedRuns.ofMix(Scenario.Feature.REDIS_WAITERS, ContendedRuns.slowCommits(seed)))),
+  COUNTS_IN_HANDOVERS(new Bounds(_ -> KeyCountRuns.checkEachRule())),
+  FROZEN_SLOT(new Bounds(_ -> FrozenSlotRuns.transactionMeetsFreeze())),
   BALANCER_CALLS(new Bounds(_ -> BalancerCallRuns.checkEachRule())),
   LEFTOVERS(new Bounds(_ -> LeftoverRuns.checkEachRule())),
   MARK_RULES(new Bounds(MarkRuns::checkOneRule)),

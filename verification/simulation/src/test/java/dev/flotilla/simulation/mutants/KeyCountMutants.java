@@ -27,9 +27,13 @@ final class KeyCountMutants {
             .edit("DatabaseCounters", "served.addAll(-1, incoming.totals());", ""),
         ofMoves("count-misses-trim", "trimmed keys are subtracted twice")
             .edit("DatabaseCounters", "outgoing.replace(database, key, before, after);", ""),
-        ofMoves("count-while-frozen", "DBSIZE misses the slots that are between two groups")
+        of("count-while-frozen", "INFO misses the slots that are between two groups")
+            .in(Focus.COUNTS_IN_HANDOVERS)
+            .within(1)
             .edit("CounterRound", "&& !counted.frozen()", ""),
-        of("count-mixes-epochs", "DBSIZE adds answers from before and after a move")
+        of("count-mixes-epochs", "INFO adds answers from before and after a move")
+            .in(Focus.COUNTS_IN_HANDOVERS)
+            .within(1)
             .edit("CounterRound", "&& counted.epoch() == epoch", ""),
         ofMoves("count-passes-locks", "DBSIZE misses an acknowledged MSET that is not resolved")
             .edit("CounterRound", "count.hasOldestLockMillis() &&", "epoch < 0 &&"));

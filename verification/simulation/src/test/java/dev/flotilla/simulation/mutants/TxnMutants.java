@@ -182,7 +182,9 @@ final class TxnMutants {
 
   private static List<Mutant> ofMoves() {
     return List.of(
-        moves("frozen-slot-takes-steps", "frozen_slot_refuses_steps", "a step misses the copy")
+        Mutant.of("frozen-slot-takes-steps", "frozen_slot_refuses_steps", "a step misses the copy")
+            .in(Focus.FROZEN_SLOT)
+            .within(1)
             .edit(
                 "KeyValues", "return state.serves(slot);", "return state.slotTable().owns(slot);"),
         moves("refusal-confirms-resolve", "refused_resolve_is_repeated", "a refusal counts as done")
