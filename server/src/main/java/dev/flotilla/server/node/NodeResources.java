@@ -107,6 +107,7 @@ public record NodeResources(
     }
     RocksDbResources engines = new RocksDbResources(size.rocksDbOptions(), bootId());
     ExecutorService readers = startReaders();
+    @SuppressWarnings("MustBeClosedChecker") // close() does
     Arena offHeap = Arena.ofShared();
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
