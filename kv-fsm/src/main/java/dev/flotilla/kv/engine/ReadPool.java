@@ -5,6 +5,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 import java.util.function.Predicate;
@@ -39,7 +40,7 @@ public final class ReadPool {
   /** The weight of one read in the moving average. */
   private static final double WEIGHT = 1.0 / 64;
 
-  /** On busy cores, a few reads in a hundred are slow because their thread was preempted. */
+  /** A few reads in a hundred are slow on any disk, as when they wait for a lock. */
   private static final double MIN_SLOW_FRACTION = 0.1;
 
   /** A pool that is in use stays so down to this fraction, because the disk has proved slow. */
@@ -72,6 +73,7 @@ public final class ReadPool {
 
   private final Executor threads;
   private final LongSupplier nanoTime;
+  private final LongSupplier timesBlocked;
   private final Predicate<byte[]> isPrefetchable;
 
   /** Concurrent updates may be lost, which an estimate can afford. */
@@ -87,11 +89,24 @@ public final class ReadPool {
     this(threads, nanoTime, _ -> true);
   }
 
+  /** Creates a pool whose threads are never preempted. */
+  public ReadPool(Executor threads, LongSupplier nanoTime, Predicate<byte[]> isPrefetchable) {
+    this(threads, nanoTime, new AtomicLong()::incrementAndGet, isPrefetchable);
+  }
+
   /**
    * The executor rejects reads when too many are queued, and those are skipped. Slow reads of keys
    * that are not prefetchable do not start the pool, which could not speed them up.
+   *
+   * @param timesBlocked counts how often the calling thread has blocked. A long read that has not
+   *     blocked was preempted, and more threads would only make the cores busier
    */
-  public ReadPool(Executor threads, LongSupplier nanoTime, Predicate<byte[]> isPrefetchable) {
+  public ReadPool(
+      Executor threads,
+      LongSupplier nanoTime,
+      LongSupplier timesBlocked,
+      Predicate<byte[]> isPrefetchable) {
+    this.timesBlocked = timesBlocked;
     this.isPrefetchable = isPrefetchable;
     this.threads = threads;
     this.nanoTime = nanoTime;
@@ -106,9 +121,10 @@ public final class ReadPool {
     if (isNeeded() || !isPrefetchable.test(key)) {
       return engine.get(key); // a prefetched record is fast, whatever the disk
     }
+    long blockedBefore = blockedBeforeRead();
     long startedNanos = nanoTime.getAsLong();
     byte[] value = engine.get(key);
-    record(startedNanos, value == null ? 0 : value.length);
+    record(startedNanos, blockedBefore, value == null ? 0 : value.length);
     return value;
   }
 
@@ -120,8 +136,9 @@ public final class ReadPool {
         keys.stream().gather(Gatherers.windowFixed(keysPerTask)).toList(),
         task -> {
           for (byte[] key : task) {
+            long blockedBefore = blockedBeforeRead();
             long startedNanos = nanoTime.getAsLong();
-            record(startedNanos, engine.warm(key));
+            record(startedNanos, blockedBefore, engine.warm(key));
           }
         });
   }
@@ -181,10 +198,16 @@ public final class ReadPool {
     readsLeft = (int) Math.max(0, readsLeft - hits);
   }
 
-  private void record(long startedNanos, int bytes) {
+  /** Counting takes a system call, so it begins with the first slow read. */
+  private long blockedBeforeRead() {
+    return slowFraction > WEIGHT / 2 ? timesBlocked.getAsLong() : -1;
+  }
+
+  private void record(long startedNanos, long blockedBefore, int bytes) {
     if (bytes <= MAX_TIMED_BYTES) {
       long now = nanoTime.getAsLong();
-      double sample = now - startedNanos > SLOW_NANOS ? 1 : 0;
+      boolean isSlow = now - startedNanos > SLOW_NANOS && timesBlocked.getAsLong() != blockedBefore;
+      double sample = isSlow ? 1 : 0;
       double before = slowFraction;
       // The cut-off keeps the average from reaching denormal numbers, which are slow.
       if (sample > 0 || before > WEIGHT / 2) {

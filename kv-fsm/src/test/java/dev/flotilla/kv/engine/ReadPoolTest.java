@@ -15,6 +15,7 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -83,6 +84,31 @@ final class ReadPoolTest {
       assertThat(pool.isNeeded()).as("after a short run of cache hits").isTrue();
       assertThat(pool.warm(engine, Collections.nCopies(ReadPool.HOLD_READS, bytes("a")))).isDone();
       assertThat(pool.isNeeded()).isFalse();
+    }
+  }
+
+  @Test
+  void readsThatAreSlowBecauseTheCoresAreBusyDoNotNeedThePool() {
+    AtomicLong now = new AtomicLong();
+    AtomicBoolean blocks = new AtomicBoolean();
+    AtomicLong timesBlocked = new AtomicLong();
+    ReadPool pool =
+        new ReadPool(
+            Runnable::run,
+            () -> now.addAndGet(10 * ReadPool.SLOW_NANOS),
+            () -> timesBlocked.addAndGet(blocks.get() ? 1 : 0),
+            _ -> true);
+    try (KvEngine engine = rocksDb()) {
+      KEYS.forEach(key -> pool.read(engine, key));
+      assertThat(pool.isNeeded()).as("while reads are preempted").isFalse();
+
+      blocks.set(true);
+      KEYS.forEach(key -> pool.read(engine, key));
+      assertThat(pool.isNeeded()).as("while reads wait for the disk").isTrue();
+
+      blocks.set(false);
+      assertThat(pool.warm(engine, Collections.nCopies(ReadPool.HOLD_READS, bytes("a")))).isDone();
+      assertThat(pool.isNeeded()).as("once the pool's own reads are only preempted").isFalse();
     }
   }
 

@@ -112,7 +112,11 @@ public record NodeResources(
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
-        new ReadPool(readers, System::nanoTime, KvStateMachine.PREFETCHABLE_KEYS),
+        new ReadPool(
+            readers,
+            System::nanoTime,
+            VoluntarySwitches.counter(),
+            KvStateMachine.PREFETCHABLE_KEYS),
         readers,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, caches, nodes.getFirst().id()),
