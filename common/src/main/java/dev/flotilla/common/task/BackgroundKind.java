@@ -45,13 +45,16 @@ public enum BackgroundKind {
   MOVE(0.25, 0),
   SIZE_SCAN(0, 0),
   LARGE_COMMAND(0.25, 0),
-  EXPORT(0.2, 0),
-  BULK_WRITE(0.2, 0),
+  EXPORT(0, 0),
+  BULK_WRITE(0, 0),
   FILE_COPY(0.2, 0);
 
   private static final BackgroundKind[] ALL = values();
 
-  /** The least share of the time, whatever is configured. Work that somebody awaits has one. */
+  /**
+   * The least share of the time, whatever is configured. Work has one if it holds locks, relieves a
+   * cluster under load, or protects data.
+   */
   final double floor;
 
   /** The estimated cost of a step that causes work which the node cannot attribute to it. */
