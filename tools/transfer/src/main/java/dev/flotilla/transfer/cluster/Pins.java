@@ -35,6 +35,9 @@ final class Pins implements AutoCloseable {
   /** Each attempt to take the pins may hold up writers. */
   private static final Duration TAKE_PAUSE = Duration.ofSeconds(1);
 
+  /** Turns a prefix into one that programs are unlikely to write to. */
+  private static final ByteString UNUSED_SUFFIX = ByteString.copyFromUtf8("\0dry run");
+
   /** How much longer an export waits for a busy cluster than for a group that is down. */
   private static final int BUSY_FACTOR = 10;
 
@@ -76,19 +79,57 @@ final class Pins implements AutoCloseable {
    * @param timeout how long to wait for a group that does not answer
    */
   static @Nullable Pins take(StoreConnection cluster, ByteString prefix, Duration timeout) {
-    Pin pin = Pin.newBuilder().setKind(Pin.Kind.KIND_TAKE).setPrefix(prefix).build();
-    for (long startNanos = System.nanoTime(); ; ) {
-      KvAnswer answer = cluster.call(new KvRequest.Pinning(0, pin));
-      if (answer instanceof KvAnswer.Committed taken) {
-        return new Pins(cluster, timeout, pin, taken.results());
-      } else if (cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8) {
-        return null;
-      }
-      Duration limit = isBusy(answer) ? timeout.multipliedBy(BUSY_FACTOR) : timeout;
-      if (!isTemporary(answer) || !pause(TAKE_PAUSE, startNanos, limit)) {
-        throw ExportScan.failure(answer);
+    // Writers wait while pins are taken. So a dry run on a prefix without writers first waits for
+    // what can take long: a group that is down, classes that are not loaded, and unwritten caches.
+    Pin dryRun = taking(prefix.concat(UNUSED_SUFFIX));
+    KvAnswer answer = request(cluster, dryRun, timeout);
+    if (answer instanceof KvAnswer.Committed taken) {
+      try (Pins pins = new Pins(cluster, timeout, dryRun, taken.results())) {
+        pins.awaitReadable();
       }
     }
+    Pin pin = taking(prefix);
+    answer = isTemporary(answer) ? answer : request(cluster, pin, timeout);
+    if (answer instanceof KvAnswer.Committed taken) {
+      return new Pins(cluster, timeout, pin, taken.results());
+    } else if (lacksPins(cluster)) {
+      return null;
+    }
+    throw ExportScan.failure(answer);
+  }
+
+  private static Pin taking(ByteString prefix) {
+    return Pin.newBuilder().setKind(Pin.Kind.KIND_TAKE).setPrefix(prefix).build();
+  }
+
+  /** Returns the answer of the last attempt. */
+  private static KvAnswer request(StoreConnection cluster, Pin pin, Duration timeout) {
+    for (long startNanos = System.nanoTime(); ; ) {
+      KvAnswer answer = cluster.call(new KvRequest.Pinning(0, pin));
+      Duration limit = isBusy(answer) ? timeout.multipliedBy(BUSY_FACTOR) : timeout;
+      if (!isTemporary(answer) || lacksPins(cluster) || !pause(TAKE_PAUSE, startNanos, limit)) {
+        return answer;
+      }
+    }
+  }
+
+  private static boolean lacksPins(StoreConnection cluster) {
+    return cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8;
+  }
+
+  /** Waits for one read from each group, whatever its result. */
+  private void awaitReadable() {
+    ReadPin read =
+        ReadPin.newBuilder()
+            .setKind(ReadPin.Kind.KIND_KEYS_IN_ORDER)
+            .setId(pin.getId())
+            .setPrefix(pin.getPrefix())
+            .build();
+    CompletableFuture.allOf(
+            groups().stream()
+                .map(group -> cluster.send(new KvRequest.PinnedRead(group, 0, read)))
+                .toArray(CompletableFuture[]::new))
+        .join();
   }
 
   /** Returns whether the groups answer, but a long transaction or other exports are in the way. */
