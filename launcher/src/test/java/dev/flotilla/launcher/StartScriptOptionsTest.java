@@ -84,9 +84,12 @@ final class StartScriptOptionsTest {
   }
 
   @Test
-  void onlyASingleBackupCompilesLessAndItsJvmSaysNothingAboutThat() throws Exception {
+  void onlyASingleBackupOrExportCompilesLessAndItsJvmSaysNothingAboutThat() throws Exception {
     String threshold = "-XX:Tier4InvocationThreshold=100000";
     assertThat(flags("FLOTILLA_JAVA_OPTS=", "backup create target"))
+        .contains(threshold)
+        .doesNotContain("CompileCommand:");
+    assertThat(flags("FLOTILLA_JAVA_OPTS=", "export"))
         .contains(threshold)
         .doesNotContain("CompileCommand:");
     assertThat(flags("FLOTILLA_JAVA_OPTS=", "backup run target")).doesNotContain(threshold);

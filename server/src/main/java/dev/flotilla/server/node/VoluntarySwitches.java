@@ -8,6 +8,7 @@ import java.lang.foreign.Linker;
 import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.function.LongSupplier;
+import org.slf4j.LoggerFactory;
 
 /**
  * Counts the calling thread's voluntary context switches. A thread makes one when it blocks, as on
@@ -18,11 +19,15 @@ final class VoluntarySwitches {
 
   /** Returns the counter. Only Linux has one, and elsewhere a thread always seems to block. */
   static LongSupplier counter() {
-    if (!System.getProperty("os.name", "").equals("Linux")) {
-      return System::nanoTime;
+    try {
+      if (System.getProperty("os.name", "").equals("Linux")) {
+        var _ = Linux.count(); // links the call, for which no request should wait
+        return Linux::count;
+      }
+    } catch (LinkageError e) {
+      LoggerFactory.getLogger(VoluntarySwitches.class).debug("every long read counts as slow", e);
     }
-    var _ = Linux.count(); // links the call, for which no request should wait
-    return Linux::count;
+    return System::nanoTime;
   }
 
   private static final class Linux {

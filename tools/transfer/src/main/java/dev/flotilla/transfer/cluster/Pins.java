@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.level.Levels;
+import dev.flotilla.common.range.KeyPatterns;
 import dev.flotilla.common.slot.Slots;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.Pin;
@@ -14,6 +15,7 @@ import java.time.Duration;
 import java.util.BitSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -79,42 +81,36 @@ final class Pins implements AutoCloseable {
    * @param timeout how long to wait for a group that does not answer
    */
   static @Nullable Pins take(StoreConnection cluster, ByteString prefix, Duration timeout) {
+    long startNanos = System.nanoTime();
     // Writers wait while pins are taken. So a dry run on a prefix without writers first waits for
     // what can take long: a group that is down, classes that are not loaded, and unwritten caches.
-    Pin dryRun = taking(prefix.concat(UNUSED_SUFFIX));
-    KvAnswer answer = request(cluster, dryRun, timeout);
-    if (answer instanceof KvAnswer.Committed taken) {
-      try (Pins pins = new Pins(cluster, timeout, dryRun, taken.results())) {
-        pins.awaitReadable();
+    ByteString unused = prefix.concat(UNUSED_SUFFIX);
+    if (unused.size() <= KeyPatterns.MAX_BYTES) { // a lock would cut off the suffix
+      try (Pins dryRun = takeSince(startNanos, cluster, unused, timeout)) {
+        if (dryRun == null) {
+          return null;
+        }
+        dryRun.awaitReadable();
       }
     }
-    Pin pin = taking(prefix);
-    answer = isTemporary(answer) ? answer : request(cluster, pin, timeout);
-    if (answer instanceof KvAnswer.Committed taken) {
-      return new Pins(cluster, timeout, pin, taken.results());
-    } else if (lacksPins(cluster)) {
-      return null;
-    }
-    throw ExportScan.failure(answer);
+    return takeSince(startNanos, cluster, prefix, timeout);
   }
 
-  private static Pin taking(ByteString prefix) {
-    return Pin.newBuilder().setKind(Pin.Kind.KIND_TAKE).setPrefix(prefix).build();
-  }
-
-  /** Returns the answer of the last attempt. */
-  private static KvAnswer request(StoreConnection cluster, Pin pin, Duration timeout) {
-    for (long startNanos = System.nanoTime(); ; ) {
+  private static @Nullable Pins takeSince(
+      long startNanos, StoreConnection cluster, ByteString prefix, Duration timeout) {
+    Pin pin = Pin.newBuilder().setKind(Pin.Kind.KIND_TAKE).setPrefix(prefix).build();
+    while (true) {
       KvAnswer answer = cluster.call(new KvRequest.Pinning(0, pin));
+      if (answer instanceof KvAnswer.Committed taken) {
+        return new Pins(cluster, timeout, pin, taken.results());
+      } else if (cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8) {
+        return null;
+      }
       Duration limit = isBusy(answer) ? timeout.multipliedBy(BUSY_FACTOR) : timeout;
-      if (!isTemporary(answer) || lacksPins(cluster) || !pause(TAKE_PAUSE, startNanos, limit)) {
-        return answer;
+      if (!isTemporary(answer) || !pause(TAKE_PAUSE, startNanos, limit)) {
+        throw ExportScan.failure(answer);
       }
     }
-  }
-
-  private static boolean lacksPins(StoreConnection cluster) {
-    return cluster.level() != Levels.UNKNOWN && cluster.level() < Levels.V0_8;
   }
 
   /** Waits for one read from each group, whatever its result. */
@@ -157,6 +153,20 @@ final class Pins implements AutoCloseable {
     return slotsByGroup.keySet();
   }
 
+  /** Returns the group that served a slot at the pins' instant. */
+  int groupOf(int slot) {
+    return slotsByGroup.entrySet().stream()
+        .filter(each -> each.getValue().get(slot))
+        .findAny()
+        .orElseThrow()
+        .getKey();
+  }
+
+  /** Returns how many lower slots the slot's group served. */
+  int slotsBefore(int slot) {
+    return Objects.requireNonNull(slotsByGroup.get(groupOf(slot))).get(0, slot).cardinality();
+  }
+
   /** Starts a read. The supplier waits for it, and turns to other members where it fails. */
   Supplier<KvAnswer> read(int group, ReadPin.Builder query) {
     ReadPin read = query.setId(pin.getId()).setPrefix(pin.getPrefix()).build();
@@ -184,15 +194,8 @@ final class Pins implements AutoCloseable {
   /** Answers a transaction that reads one key, as {@code CollectionReader} sends it. */
   KvAnswer readKey(KvRequest request) {
     Read read = ((KvRequest.Txn) request).ops().getFirst().getRead();
-    int slot = Slots.of(read.getKey());
-    int group =
-        slotsByGroup.entrySet().stream()
-            .filter(each -> each.getValue().get(slot))
-            .findAny()
-            .orElseThrow()
-            .getKey();
     return read(
-            group,
+            groupOf(Slots.of(read.getKey())),
             ReadPin.newBuilder()
                 .setKind(ReadPin.Kind.KIND_KEY)
                 .setKey(read.getKey())

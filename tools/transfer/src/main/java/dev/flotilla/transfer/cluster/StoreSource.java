@@ -5,6 +5,7 @@ import dev.flotilla.client.routing.request.KvAnswer;
 import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.client.routing.request.Refusals;
 import dev.flotilla.common.range.KeyInterval;
+import dev.flotilla.common.slot.Slots;
 import dev.flotilla.common.task.BackgroundKind;
 import dev.flotilla.proto.kv.v1.CommandResult;
 import dev.flotilla.proto.kv.v1.ReadPin;
@@ -24,7 +25,10 @@ import dev.flotilla.transfer.SourceKey;
 import dev.flotilla.transfer.TransferException;
 import java.time.Duration;
 import java.util.ArrayDeque;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.Queue;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -59,6 +63,12 @@ public final class StoreSource implements KeySource, AutoCloseable {
   private final Queue<ByteString> libraries = new ArrayDeque<>();
   private @Nullable ExportScan scan;
   private long listedKeys;
+
+  /** The slots that each group has listed, if it lists slot by slot. */
+  private final Map<Integer, Integer> slotsByGroup = new HashMap<>();
+
+  private int listedSlots;
+  private int lastSlot = -1;
 
   /**
    * Fixes the instant of the export.
@@ -115,8 +125,26 @@ public final class StoreSource implements KeySource, AutoCloseable {
 
   @Override
   public double fractionRead() {
+    if (listsBySlot()) {
+      return (double) listedSlots / Slots.COUNT; // an estimate would cost the cluster another scan
+    }
     long expected = expectedKeys.getAsLong();
     return expected == 0 ? 0 : (double) listedKeys / expected;
+  }
+
+  private boolean listsBySlot() {
+    return pins != null && mode == Mode.FOR_REDIS;
+  }
+
+  private void count(ByteString listed) {
+    listedKeys++;
+    int slot = listsBySlot() ? Slots.of(listed) : lastSlot;
+    if (pins != null && slot != lastSlot) {
+      lastSlot = slot;
+      int slots = pins.slotsBefore(slot);
+      listedSlots +=
+          slots - Objects.requireNonNullElse(slotsByGroup.put(pins.groupOf(slot), slots), 0);
+    }
   }
 
   @Override
@@ -133,7 +161,7 @@ public final class StoreSource implements KeySource, AutoCloseable {
       if (listed == null) {
         return null;
       }
-      listedKeys++;
+      count(listed.name());
       try {
         key = open(listed);
       } catch (DumpException e) {
