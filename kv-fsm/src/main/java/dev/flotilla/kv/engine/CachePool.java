@@ -131,6 +131,8 @@ public final class CachePool {
       secondsUntilLending = Math.max(0, secondsUntilLending - 1);
       if (isIdle()) {
         missedBytes.reset();
+        // It keeps a loan that nobody else needs, but the next load must earn a new one.
+        borrows &= targetBytes > ownBytes;
       }
       borrows |= missedBytes.sum() >= ownBytes / 2;
     }
@@ -139,8 +141,12 @@ public final class CachePool {
       return idleSeconds == SECONDS_TO_LEND;
     }
 
+    /** One busy second does not end a loan, but it may be the start of a load, and prevents one. */
     private boolean mayLend() {
-      return isIdle() && !borrows && secondsUntilLending == 0;
+      return isIdle()
+          && (busySeconds == 0 || targetBytes < ownBytes)
+          && !borrows
+          && secondsUntilLending == 0;
     }
 
     private int spareBytes() {

@@ -83,6 +83,25 @@ final class CachePoolTest {
   }
 
   @Test
+  void anEvenLoadThatBeginsAfterAPauseMovesNothing() {
+    for (int load = 0; load < 3; load++) {
+      after(5, Load.MISSES, Load.HITS, Load.HITS);
+      after(40, Load.NONE, Load.NONE, Load.NONE);
+    }
+
+    assertThat(replicas).allMatch(replica -> replica.resizes == 0);
+  }
+
+  @Test
+  void anEvenLoadThatReachesOneReplicaASecondEarlierMovesNothing() {
+    after(5, Load.NONE, Load.NONE, Load.NONE);
+    after(1, Load.MISSES, Load.NONE, Load.NONE);
+    after(5, Load.MISSES, Load.MISSES, Load.MISSES);
+
+    assertThat(replicas).allMatch(replica -> replica.resizes == 0);
+  }
+
+  @Test
   void nothingMovesOnceTheLoadHasEnded() {
     after(3, Load.MISSES, Load.NONE, Load.NONE);
     assertThat(after(2, Load.HITS, Load.HITS, Load.HITS)).containsExactly(16, 16, 16);
