@@ -91,17 +91,18 @@ final class MovePreparation {
   private CompletableFuture<Move> measure() {
     return Timers.repeatUntilDone(
             () -> calls.measureSlots(proposed, 0, slots, cursor).thenCompose(this::onSurveyResult))
-        .thenApply(_ ->
-            proposed.toBuilder()
-                .clearSlots()
-                .addAllSlots(slots)
-                .setKeys(keys + currentSlot.getKeys())
-                .setBytes(bytes + currentSlot.getBytes())
-                .build());
+        .thenApply(
+            _ ->
+                proposed.toBuilder()
+                    .clearSlots()
+                    .addAllSlots(slots)
+                    .setKeys(keys + currentSlot.getKeys())
+                    .setBytes(bytes + currentSlot.getBytes())
+                    .build());
   }
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {
-    long maxBytes = context.rateEstimator().maxBytes();
+    long maxBytes = context.rateEstimator().maxBytes(calls.stepScale());
     for (SlotSize size : calls.requireOk(proposed.getSource(), result).getSizesList()) {
       if (size.getSlot() != currentSlot.getSlot()) {
         keys += currentSlot.getKeys();

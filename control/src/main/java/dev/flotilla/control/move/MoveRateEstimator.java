@@ -51,15 +51,17 @@ final class MoveRateEstimator {
     nextBytes = 0;
   }
 
-  /** Returns the maximum size of the next move. */
-  long maxBytes() {
-    return Math.min(Math.max(nextBytes, settings.firstMoveBytes()), settings.maxBytes());
+  /**
+   * Returns the maximum size of the next move, whose steps have this {@link MoveCalls#stepScale}.
+   */
+  long maxBytes(int stepScale) {
+    return Math.min(
+        Math.max(nextBytes, settings.firstMoveBytes() * stepScale), settings.maxBytes());
   }
 
   /** Records a move that this process ran from start to finish. */
   void recordMove(Move move, long startNanos, long roundTripNanos) {
     long now = nanoTime.getAsLong();
-
     long targetNanos = TARGET_DURATION_NANOS + MOVE_ROUND_TRIPS * roundTripNanos;
     nextBytes = (long) ((double) move.getBytes() * targetNanos / Math.max(1, now - startNanos));
     if (!samples.isEmpty() && startNanos - samples.getLast().nanos() >= WINDOW_NANOS) {

@@ -12,7 +12,8 @@ import java.time.Duration;
  * @param freezeBacklogBytes the amount left to copy at or below which the slots are frozen
  * @param deleteBatchRecords the number of records deleted per log entry within a data centre, at
  *     most 250
- * @param firstMoveBytes the size of the first move; later moves grow with the measured rate
+ * @param firstMoveBytes the size of the first move within a data centre; later moves grow with the
+ *     measured rate
  * @param freezeLimit how long a move may keep its slots frozen before it is aborted, unless the
  *     receiving group has verified its copy by then. Retries may get more time
  */
