@@ -15,7 +15,7 @@ import java.util.stream.Stream;
  */
 final class Windows {
   /** The mean delay that bulk work may cause for small requests. */
-  static final long YIELD_DELAY_NANOS = 4_000_000L;
+  static final long YIELD_DELAY_NANOS = 2_000_000L;
 
   /** One group's windows, in the order of their kinds, and the load of its small requests. */
   private record Group(List<Window> windows, Load smallLoad) {}

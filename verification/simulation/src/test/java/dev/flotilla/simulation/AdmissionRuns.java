@@ -257,8 +257,8 @@ public final class AdmissionRuns {
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 1);
     int paused = bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 2);
     require(paused > 20 && paused < 200, paused + " large writes beside late requests");
-    int unpaused = bulkStartsBeside(/* latencyMillis= */ 5, /* seconds= */ 2);
-    require(unpaused > 300, unpaused + " large writes beside requests that are on time");
+    int unpaused = bulkStartsBeside(/* latencyMillis= */ 3, /* seconds= */ 2);
+    require(unpaused > 500, unpaused + " large writes beside requests that are on time");
   }
 
   private void bulkWorkThatHasWaitedLongDoesNotPause() {
