@@ -17,7 +17,6 @@ import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
 import dev.flotilla.balancer.load.QueueMetrics;
 import dev.flotilla.balancer.operator.OperatorServices;
-import dev.flotilla.balancer.redis.ClassPreloader;
 import dev.flotilla.balancer.redis.RedisHost;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
@@ -170,11 +169,12 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router.liveness());
-    router.onChange(layout -> {
-      requestMetrics.updateGroups(
-          layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
-      layoutMetrics.update(layout);
-    });
+    router.onChange(
+        layout -> {
+          requestMetrics.updateGroups(
+              layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
+          layoutMetrics.update(layout);
+        });
     registerVersion(registry, options.version());
     // Registers the metrics of the process and of its background tasks.
     options.process().bindTo(registry);
@@ -200,15 +200,16 @@ public final class BalancerServer implements AutoCloseable {
     AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
     BalancerMembership membership =
-        meta.map(store ->
-                new BalancerMembership(
-                    store,
-                    options.self(),
-                    () -> router.layout().level(),
-                    linkMonitor::reachesMajority,
-                    linkMonitor::isHostUnresponsive,
-                    environment,
-                    System::currentTimeMillis))
+        meta.map(
+                store ->
+                    new BalancerMembership(
+                        store,
+                        options.self(),
+                        () -> router.layout().level(),
+                        linkMonitor::reachesMajority,
+                        linkMonitor::isHostUnresponsive,
+                        environment,
+                        System::currentTimeMillis))
             .orElse(null);
     ClusterLoad loadCollector = createLoadCollector(router, meta, network, closers);
     if (membership != null) {
@@ -288,11 +289,12 @@ public final class BalancerServer implements AutoCloseable {
             loadCollector,
             quotas.usageCollector(),
             router,
-            meta.map(store ->
-                    new ClusterOperations(
-                        StateStore.backedBy(store),
-                        new AdminNodeCalls(admin),
-                        System::currentTimeMillis))
+            meta.map(
+                    store ->
+                        new ClusterOperations(
+                            StateStore.backedBy(store),
+                            new AdminNodeCalls(admin),
+                            System::currentTimeMillis))
                 .orElse(null),
             membership,
             options.localNodes(),
@@ -313,7 +315,7 @@ public final class BalancerServer implements AutoCloseable {
     if (options.redis() != null && options.redis().sentinel() != null) {
       // A failover can send all Sentinel clients to a balancer that has never run a Redis command.
       // Load the classes now, so that their first commands need not wait for that.
-      ClassPreloader.preloadCommandPath();
+      RequestClasses.preload();
     }
     WebServer web =
         WebServer.start(

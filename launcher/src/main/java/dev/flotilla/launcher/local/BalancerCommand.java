@@ -126,6 +126,7 @@ public final class BalancerCommand implements Callable<Integer> {
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     ServerStartup.warnAboutTraceSettings(terminal);
     try (BalancerInstance _ = BalancerInstance.start(cluster, dashboardFeatures(), null)) {
+      LatePreload.ofBalancer();
       // Sends the supervisor this process's id and the name of its log.
       supervisorInbox.ifPresent(inbox -> inbox.announce(log));
       terminal.line(
@@ -152,10 +153,11 @@ public final class BalancerCommand implements Callable<Integer> {
     ClusterConfig config = selection.config();
     selection
         .ignoredPorts()
-        .forEach(key ->
-            terminal.printErr(
-                "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
-                    .formatted(key, config.balancer().name(), key)));
+        .forEach(
+            key ->
+                terminal.printErr(
+                    "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
+                        .formatted(key, config.balancer().name(), key)));
     if (config.balancer().redisSentinel() == null
         && (config.balancer().sentinelAnonymous()
             || !config.balancer().sentinelMasters().isEmpty())) {

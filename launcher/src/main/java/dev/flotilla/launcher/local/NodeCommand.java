@@ -285,6 +285,7 @@ public final class NodeCommand implements Callable<Integer> {
             supervised);
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
+    LatePreload.ofNode();
     // The layout may have changed at runtime, so use the copy in the node's directory.
     List<ClusterConfig.Group> groupsWithoutData =
         HostedGroups.withMissingData(
@@ -367,12 +368,13 @@ public final class NodeCommand implements Callable<Integer> {
         .node(nodeName)
         // If the cluster file only lists peers, without names, a node goes by its number.
         .or(() -> cluster.node("n" + nodeName))
-        .orElseThrow(() ->
-            CommandFailure.badConfiguration(
-                "%s has no node %s%s."
-                    .formatted(
-                        clusterOption.configFile(), nodeName, DidYouMean.hint(nodeName, names)),
-                "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
-                    .formatted(String.join(", ", names))));
+        .orElseThrow(
+            () ->
+                CommandFailure.badConfiguration(
+                    "%s has no node %s%s."
+                        .formatted(
+                            clusterOption.configFile(), nodeName, DidYouMean.hint(nodeName, names)),
+                    "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
+                        .formatted(String.join(", ", names))));
   }
 }

@@ -1,4 +1,4 @@
-package dev.flotilla.balancer.redis;
+package dev.flotilla.common.task;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
