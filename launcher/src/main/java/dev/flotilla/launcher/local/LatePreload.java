@@ -13,7 +13,7 @@ import java.util.List;
 
 /** Runs a {@link ClassPreloader} in a server's process, so late that it does not slow the start. */
 final class LatePreload {
-  private static final Duration DELAY = Duration.ofSeconds(20);
+  private static final Duration DELAY = Duration.ofSeconds(40);
 
   private LatePreload() {}
 
