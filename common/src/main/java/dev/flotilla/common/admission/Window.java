@@ -18,7 +18,7 @@ final class Window {
   /** How often sizes are adjusted. */
   static final long INTERVAL_NANOS = 100_000_000L;
 
-  /** After so long without requests, nothing that was measured holds any more. */
+  /** After so long without requests, a window returns to its idle size. */
   static final long IDLE_NANOS = 1_000_000_000L;
 
   /** Pauses always leave a window this rate, so that bulk work ends under any load. */
@@ -123,12 +123,14 @@ final class Window {
   }
 
   /**
-   * A request cannot be divided, so one that was larger than a yielding window is followed by a
-   * pause. That keeps the average in flight at the window's size.
+   * A request cannot be divided, so one that was larger than the window is followed by a pause.
+   * That keeps the average in flight at the window's size. A crowd does not wait until it has made
+   * small requests late, because it would take the window several intervals to shrink.
    */
-  void pauseAfter(Place place, long startedNanos, long nowNanos) {
-    if (yields && place.units > size) {
-      double excess = Math.min(place.units, kind.idleUnits) / size;
+  void pauseAfter(Place place, long startedNanos, long nowNanos, boolean hasSmallRequests) {
+    boolean isCrowded = kind == Kind.BULK && hasSmallRequests && line.hasTurns();
+    if ((yields || isCrowded) && place.units > size) {
+      double excess = (isCrowded ? place.units : Math.min(place.units, kind.idleUnits)) / size;
       long maxNanos =
           Math.min(MAX_PAUSE_NANOS, place.units * 1_000_000_000L / LEAST_UNITS_PER_SECOND);
       long spreadNanos = Math.round((nowNanos - startedNanos) * excess);

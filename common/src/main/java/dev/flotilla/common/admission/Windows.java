@@ -74,7 +74,7 @@ final class Windows {
         smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
       }
       if (!ticket.isOverdue) {
-        window.pauseAfter(place, ticket.startedNanos, nowNanos);
+        window.pauseAfter(place, ticket.startedNanos, nowNanos, hasSmallRequests(nowNanos));
       }
       // A request can be answered without the router, as from a cache.
       liveness.of(window.group).recordAnswerAt(nowNanos);

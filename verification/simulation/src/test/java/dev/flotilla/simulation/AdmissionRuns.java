@@ -43,6 +43,7 @@ public final class AdmissionRuns {
           AdmissionRuns::onlyAGroupWithSmallRequestsIgnoresASlowOne,
           AdmissionRuns::batchesKeepALeastSize,
           AdmissionRuns::bulkWorkPausesWhileSmallRequestsAreLate,
+          AdmissionRuns::aCrowdOfLargeWritesStartsSlowlyBesideSmallRequests,
           AdmissionRuns::bulkWorkThatHasWaitedLongDoesNotPause,
           AdmissionRuns::pausesEndLongBeforeADeadline,
           AdmissionRuns::aPauseHasALimit,
@@ -261,6 +262,15 @@ public final class AdmissionRuns {
     require(unpaused > 500, unpaused + " large writes beside requests that are on time");
   }
 
+  private void aCrowdOfLargeWritesStartsSlowlyBesideSmallRequests() {
+    saturate(/* rounds= */ 200, /* latencyMillis= */ 1);
+    started.clear();
+    Demand upload = Demand.ofKey(1, /* writes= */ true, 200_000);
+    IntStream.range(0, 64).forEach(_ -> new Request(upload, QueuedTicket.NO_DEADLINE).submit());
+    IntStream.range(0, 16).forEach(_ -> answerAllAfter(5));
+    require(started.size() < 12, started.size() + " large writes before their effect is known");
+  }
+
   private void bulkWorkThatHasWaitedLongDoesNotPause() {
     queueBulkWork(LARGE_WRITE, QueuedTicket.NO_DEADLINE);
     bulkStartsBeside(/* latencyMillis= */ 40, /* seconds= */ 10);
@@ -337,13 +347,15 @@ public final class AdmissionRuns {
     IntStream.range(0, 2_000).forEach(_ -> new Request(demand, deadlineNanos).submit());
   }
 
-  /** Returns how many bulk requests start while small writes take so long. Each takes 5 ms. */
+  /**
+   * Returns how many bulk requests start while small writes take so long. Each takes up to 5 ms.
+   */
   private int bulkStartsBeside(long latencyMillis, int seconds) {
     started.clear();
     for (long end = now + seconds * 1_000 * MILLI; now < end; ) {
       Ticket small = Objects.requireNonNull(queue.tryStart(WRITE));
       for (int millis = 0; millis < latencyMillis; millis += 5) {
-        answerAllAfter(5);
+        answerAllAfter(Math.min(5, latencyMillis));
       }
       queue.finish(small, /* isAnswered= */ true);
     }

@@ -63,10 +63,12 @@ final class OverloadMutants {
         of("idle-counts-as-on-time", Focus.ADMISSION_RULES, "bulk work ignores other groups")
             .edit("Windows", "group.smallLoad.isEmpty() ?", "false ?"),
         of("bulk-never-pauses", Focus.ADMISSION_RULES, "large values slow late requests")
-            .edit("Window", "if (yields &&", "if (false &&"),
+            .edit("Window", "if ((yields || isCrowded) &&", "if (false &&"),
+        of("crowds-start-at-once", Focus.ADMISSION_RULES, "uploads pause only after they did harm")
+            .edit("Window", "hasSmallRequests && line.hasTurns()", "false"),
         of("large-values-always-pause", Focus.ADMISSION_RULES, "large values wait at an idle group")
-            .edit("Window", "Math.min(place.units, kind.idleUnits) / size", "place.units / size")
-            .edit("Window", "if (yields &&", "if (true &&"),
+            .edit("Window", "Math.min(place.units, kind.idleUnits))", "place.units)")
+            .edit("Window", "if ((yields || isCrowded) &&", "if (true &&"),
         of("pause-without-limit", Focus.ADMISSION_RULES, "large values starve")
             .edit("Window", "Math.min(maxNanos, spreadNanos)", "spreadNanos"),
         of("batches-without-minimum", Focus.ADMISSION_RULES, "pipelines commit in tiny batches")
