@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>eviction, unless writers outpace it <td>{@link #EVICTION}
  * <tr><td>slot migrations <td>{@link #MOVE}
  * <tr><td>{@code flotilla du} <td>{@link #SIZE_SCAN}
- * <tr><td>KEYS, and commands too large for one log entry <td>{@link #LARGE_COMMAND}
+ * <tr><td>KEYS <td>{@link #LISTING}
+ * <tr><td>commands too large for one log entry <td>{@link #LARGE_COMMAND}
  * <tr><td>exports <td>{@link #EXPORT}
  * <tr><td>deletes by prefix, imports, undeletes <td>{@link #BULK_WRITE}, or admission if a Java
  *     client or a tool sends their writes through a balancer
@@ -45,6 +46,8 @@ public enum BackgroundKind {
   MOVE(0.25, 0),
   SIZE_SCAN(0, 0),
   LARGE_COMMAND(0.25, 0),
+  /** A listing that takes too long loses its snapshot, and then lists again under a lock. */
+  LISTING(0.5, 0),
   EXPORT(0, 0),
   BULK_WRITE(0, 0),
   FILE_COPY(0.2, 0);
@@ -52,8 +55,8 @@ public enum BackgroundKind {
   private static final BackgroundKind[] ALL = values();
 
   /**
-   * The least share of the time, whatever is configured. Work has one if it holds locks, relieves a
-   * cluster under load, or protects data.
+   * The least share of the time, whatever is configured. Work has one if it may hold locks,
+   * relieves a cluster under load, or protects data.
    */
   final double floor;
 
@@ -81,13 +84,13 @@ public enum BackgroundKind {
   public boolean freesSpace() {
     return switch (this) {
       case CLEANUP, HISTORY, FIELD_EXPIRY, EVICTION, MOVE -> true;
-      case SIZE_SCAN, LARGE_COMMAND, EXPORT, BULK_WRITE, FILE_COPY -> false;
+      case SIZE_SCAN, LARGE_COMMAND, LISTING, EXPORT, BULK_WRITE, FILE_COPY -> false;
     };
   }
 
   /** Returns whether other clients may wait for locks until the work has ended. */
   boolean keepsLocksHeld() {
-    return this == LARGE_COMMAND || this == HISTORY;
+    return this == LARGE_COMMAND || this == LISTING || this == HISTORY;
   }
 
   /** Returns the name in requests and metrics. */

@@ -356,7 +356,7 @@ public final class DatabaseListing {
       // Pages without a snapshot belong to a short call, or to one whose lock holds up writers.
       boolean isPaced =
           snapshot != 0 && environment.ticker().nanoTime() - startNanos < MAX_PACED_NANOS;
-      request = request.withBackground(isPaced ? BackgroundKind.LARGE_COMMAND : null);
+      request = request.withBackground(isPaced ? BackgroundKind.LISTING : null);
       long skipNanos = query.returnsCursor() ? MAX_SKIP_NANOS : Long.MAX_VALUE;
       then(
           scan.page(request.withInfix(infix).withAsOf(snapshot), options(retryPolicy), skipNanos),

@@ -161,7 +161,7 @@ public final class RedisWorkRuns {
     run.callEach(30_000, i -> "SET {a}" + i + " v");
     SimulatedBystander bystander = SimulatedBystander.runningIn(run.cluster, seed);
     run.call("KEYS *absent*");
-    bystander.stopWhen(() -> true, 1_500).requireMeanAndP99(8, 20);
+    bystander.stopWhen(() -> true, 1_000).requireMeanAndP99(8, 20);
   }
 
   /** Hundreds of clients run a script on one counter, which it does not declare. */
