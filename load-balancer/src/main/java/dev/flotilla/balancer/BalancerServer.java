@@ -169,12 +169,11 @@ public final class BalancerServer implements AutoCloseable {
     closers.push(
         () -> router.closeTransactions().completeOnTimeout(null, 1, TimeUnit.SECONDS).join());
     LayoutMetrics layoutMetrics = new LayoutMetrics(registry, cluster, router.liveness());
-    router.onChange(
-        layout -> {
-          requestMetrics.updateGroups(
-              layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
-          layoutMetrics.update(layout);
-        });
+    router.onChange(layout -> {
+      requestMetrics.updateGroups(
+          layout.groups().stream().collect(Collectors.toMap(GroupView::id, GroupView::name)));
+      layoutMetrics.update(layout);
+    });
     registerVersion(registry, options.version());
     // Registers the metrics of the process and of its background tasks.
     options.process().bindTo(registry);
@@ -200,16 +199,15 @@ public final class BalancerServer implements AutoCloseable {
     AuditTrail audit = createAuditTrail(options, router, network, registry, closers);
     Optional<MetaStore> meta = MetaStore.of(cluster.groups(), router, environment);
     BalancerMembership membership =
-        meta.map(
-                store ->
-                    new BalancerMembership(
-                        store,
-                        options.self(),
-                        () -> router.layout().level(),
-                        linkMonitor::reachesMajority,
-                        linkMonitor::isHostUnresponsive,
-                        environment,
-                        System::currentTimeMillis))
+        meta.map(store ->
+                new BalancerMembership(
+                    store,
+                    options.self(),
+                    () -> router.layout().level(),
+                    linkMonitor::reachesMajority,
+                    linkMonitor::isHostUnresponsive,
+                    environment,
+                    System::currentTimeMillis))
             .orElse(null);
     ClusterLoad loadCollector = createLoadCollector(router, meta, network, closers);
     if (membership != null) {
@@ -289,12 +287,11 @@ public final class BalancerServer implements AutoCloseable {
             loadCollector,
             quotas.usageCollector(),
             router,
-            meta.map(
-                    store ->
-                        new ClusterOperations(
-                            StateStore.backedBy(store),
-                            new AdminNodeCalls(admin),
-                            System::currentTimeMillis))
+            meta.map(store ->
+                    new ClusterOperations(
+                        StateStore.backedBy(store),
+                        new AdminNodeCalls(admin),
+                        System::currentTimeMillis))
                 .orElse(null),
             membership,
             options.localNodes(),

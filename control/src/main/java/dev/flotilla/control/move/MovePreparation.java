@@ -91,14 +91,13 @@ final class MovePreparation {
   private CompletableFuture<Move> measure() {
     return Timers.repeatUntilDone(
             () -> calls.measureSlots(proposed, 0, slots, cursor).thenCompose(this::onSurveyResult))
-        .thenApply(
-            _ ->
-                proposed.toBuilder()
-                    .clearSlots()
-                    .addAllSlots(slots)
-                    .setKeys(keys + currentSlot.getKeys())
-                    .setBytes(bytes + currentSlot.getBytes())
-                    .build());
+        .thenApply(_ ->
+            proposed.toBuilder()
+                .clearSlots()
+                .addAllSlots(slots)
+                .setKeys(keys + currentSlot.getKeys())
+                .setBytes(bytes + currentSlot.getBytes())
+                .build());
   }
 
   private CompletableFuture<Boolean> onSurveyResult(MoveResult result) {

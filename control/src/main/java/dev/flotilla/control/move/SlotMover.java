@@ -155,9 +155,8 @@ public final class SlotMover {
       int source, @Nullable Move last, SortedMap<Integer, List<Integer>> slotsByTarget) {
     List<Integer> free =
         slotsByTarget.keySet().stream()
-            .filter(
-                target ->
-                    running.values().stream().noneMatch(other -> other.occupiesTarget(target)))
+            .filter(target ->
+                running.values().stream().noneMatch(other -> other.occupiesTarget(target)))
             .toList();
     if (free.isEmpty()) {
       return;
@@ -191,33 +190,30 @@ public final class SlotMover {
     // Plan again as soon as the move has committed or aborted and its slots are served again.
     var _ = attempt.slotsAvailable().thenRun(this::schedulePlan);
     var _ =
-        ended.whenComplete(
-            (_, failure) -> {
-              running.remove(source);
-              limits.put(source, attempt.nextLimits());
-              int failures = records.outgoingMove(source).map(Move::getFailures).orElse(0);
-              if (failure != null) {
-                LOG.error("event=mover-failed source={}", nameOf(source), failure);
-                suspend(source, context.timers().sleep(MAX_BACKOFF_NANOS));
-                return;
-              }
-              if (failures > 0) {
-                Timers timers = context.timers();
-                long nanos =
-                    timers.backoffNanos(failures + BACKOFF_EXPONENT_OFFSET, MAX_BACKOFF_NANOS);
-                suspend(source, timers.sleep(nanos));
-              }
-              schedulePlan();
-            });
+        ended.whenComplete((_, failure) -> {
+          running.remove(source);
+          limits.put(source, attempt.nextLimits());
+          int failures = records.outgoingMove(source).map(Move::getFailures).orElse(0);
+          if (failure != null) {
+            LOG.error("event=mover-failed source={}", nameOf(source), failure);
+            suspend(source, context.timers().sleep(MAX_BACKOFF_NANOS));
+            return;
+          }
+          if (failures > 0) {
+            Timers timers = context.timers();
+            long nanos = timers.backoffNanos(failures + BACKOFF_EXPONENT_OFFSET, MAX_BACKOFF_NANOS);
+            suspend(source, timers.sleep(nanos));
+          }
+          schedulePlan();
+        });
   }
 
   private void suspend(int source, CompletableFuture<?> until) {
     suspended.add(source);
     var _ =
-        until.whenComplete(
-            (_, _) -> {
-              suspended.remove(source);
-              schedulePlan();
-            });
+        until.whenComplete((_, _) -> {
+          suspended.remove(source);
+          schedulePlan();
+        });
   }
 }

@@ -153,11 +153,10 @@ public final class BalancerCommand implements Callable<Integer> {
     ClusterConfig config = selection.config();
     selection
         .ignoredPorts()
-        .forEach(
-            key ->
-                terminal.printErr(
-                    "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
-                        .formatted(key, config.balancer().name(), key)));
+        .forEach(key ->
+            terminal.printErr(
+                "warning: balancer.%s has no effect on a listed balancer; set balancers.%s.%s"
+                    .formatted(key, config.balancer().name(), key)));
     if (config.balancer().redisSentinel() == null
         && (config.balancer().sentinelAnonymous()
             || !config.balancer().sentinelMasters().isEmpty())) {

@@ -18,16 +18,15 @@ final class LatePreload {
   private LatePreload() {}
 
   static void ofNode() {
-    start(
-        () ->
-            ClassPreloader.preloadPackagesOf(
-                List.of(
-                    NodeOptions.class,
-                    KvStateMachine.class,
-                    RaftMessage.class,
-                    Reply.class,
-                    Command.class,
-                    LeaderMove.class)));
+    start(() ->
+        ClassPreloader.preloadPackagesOf(
+            List.of(
+                NodeOptions.class,
+                KvStateMachine.class,
+                RaftMessage.class,
+                Reply.class,
+                Command.class,
+                LeaderMove.class)));
   }
 
   static void ofBalancer() {
@@ -38,14 +37,13 @@ final class LatePreload {
     Thread.ofPlatform()
         .daemon()
         .name("class-preloader")
-        .start(
-            () -> {
-              try {
-                Thread.sleep(DELAY);
-                preload.run();
-              } catch (InterruptedException _) {
-                Thread.currentThread().interrupt();
-              }
-            });
+        .start(() -> {
+          try {
+            Thread.sleep(DELAY);
+            preload.run();
+          } catch (InterruptedException _) {
+            Thread.currentThread().interrupt();
+          }
+        });
   }
 }

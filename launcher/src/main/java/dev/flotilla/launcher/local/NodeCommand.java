@@ -368,13 +368,12 @@ public final class NodeCommand implements Callable<Integer> {
         .node(nodeName)
         // If the cluster file only lists peers, without names, a node goes by its number.
         .or(() -> cluster.node("n" + nodeName))
-        .orElseThrow(
-            () ->
-                CommandFailure.badConfiguration(
-                    "%s has no node %s%s."
-                        .formatted(
-                            clusterOption.configFile(), nodeName, DidYouMean.hint(nodeName, names)),
-                    "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
-                        .formatted(String.join(", ", names))));
+        .orElseThrow(() ->
+            CommandFailure.badConfiguration(
+                "%s has no node %s%s."
+                    .formatted(
+                        clusterOption.configFile(), nodeName, DidYouMean.hint(nodeName, names)),
+                "It names %s. For a new node, add --grpc HOST:PORT or --zone ZONE."
+                    .formatted(String.join(", ", names))));
   }
 }
