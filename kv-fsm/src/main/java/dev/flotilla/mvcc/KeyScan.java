@@ -39,7 +39,9 @@ final class KeyScan {
   /** Visits the keys in the interval as of a revision, which must not have been compacted. */
   void scan(KeyInterval interval, long revision, Visitor visitor) {
     if (revision == state.revision()) {
-      scanCurrent(interval, visitor);
+      scanCurrent(
+          interval,
+          (key, value) -> state.deferredDeletes().contains(key) || visitor.visit(key, value));
       return;
     }
     KeyInterval remaining = interval;
@@ -61,12 +63,12 @@ final class KeyScan {
     }
   }
 
-  /** Visits the current values, skipping {@link DeferredDeletes}. */
+  /** Visits the current records, including those of {@link DeferredDeletes}. */
   private void scanCurrent(KeyInterval interval, Visitor visitor) {
     if (interval.isOneKey()) {
       // A lookup costs a fraction of a scan.
       byte[] record = state.get(MvccKeys.current(interval.start()));
-      if (record != null && !state.deferredDeletes().contains(interval.start())) {
+      if (record != null) {
         visitor.visit(interval.start(), VersionedValue.parse(record));
       }
       return;
@@ -77,11 +79,8 @@ final class KeyScan {
     state.scanWithinPrefix(
         MvccKeys.current(interval.start()),
         end == null ? null : MvccKeys.current(end),
-        (key, record) -> {
-          ByteString userKey = MvccKeys.userKeyOfCurrent(key);
-          return state.deferredDeletes().contains(userKey)
-              || visitor.visit(userKey, VersionedValue.parse(record));
-        });
+        (key, record) ->
+            visitor.visit(MvccKeys.userKeyOfCurrent(key), VersionedValue.parse(record)));
   }
 
   /** A bounded run of consecutive keys of a past state. */
@@ -107,7 +106,8 @@ final class KeyScan {
       scanCurrent(
           interval,
           (key, value) -> {
-            if (value.revision() <= revision) {
+            // A deleted key counts too, or each chunk would skip all that follow it.
+            if (value.revision() <= revision && !state.deferredDeletes().contains(key)) {
               found.put(key, value);
             }
             end[0] = countAndCheckFull(key, value) ? KeyInterval.after(key) : null;

@@ -3,6 +3,7 @@ package dev.flotilla.mvcc;
 import static dev.flotilla.simulation.model.MvccRequests.utf8;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import dev.flotilla.common.level.Levels;
 import dev.flotilla.common.range.KeyInterval;
 import dev.flotilla.common.range.RangePages;
 import dev.flotilla.kv.engine.InMemoryEngine;
@@ -87,6 +88,28 @@ final class ReadCostTest {
     assertThat(read(prefix("app/").setRevision(revision)).getKvsCount()).isEqualTo(1_000);
 
     assertThat(steps() - before).isLessThan(1_100);
+  }
+
+  @Test
+  void readingThePastJustAfterALargeDeleteCostsInProportionToTheKeys() {
+    int keys = 10_000;
+    // So many bytes of values are moved to the history only later.
+    String value = "v".repeat(1_000);
+    for (int first = 0; first < keys; first += 100) {
+      store.apply(
+          MvccRequests.txn(
+              IntStream.range(first, first + 100)
+                  .mapToObj(i -> MvccRequests.put(key("k/", i), value))
+                  .toArray(RequestOp[]::new)));
+    }
+    long revision = store.revision();
+    store.apply(
+        MvccRequests.txn(MvccRequests.deleteAll()).toBuilder().setLevel(Levels.NEWEST).build());
+    long before = steps();
+
+    assertThat(read(prefix("k/").setRevision(revision).setLimit(1)).getCount()).isEqualTo(keys);
+
+    assertThat(steps() - before).isLessThan(8L * keys);
   }
 
   @ParameterizedTest

@@ -41,8 +41,8 @@ final class MvccMutants {
         of("newer-keys-in-old-revisions", "a past revision shows keys that were written later")
             .edit(
                 "KeyScan",
-                "if (value.revision() <= revision) { found.put(key, value); } end[0]",
-                "found.put(key, value); end[0]"),
+                "value.revision() <= revision && !state.deferredDeletes()",
+                "!state.deferredDeletes()"),
         of("compaction-removes-readable-history", "the compaction revision itself is removed")
             .edit(
                 "Compaction",
