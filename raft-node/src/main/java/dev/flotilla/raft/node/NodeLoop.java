@@ -16,6 +16,7 @@ import dev.flotilla.raft.replica.ReplicaView;
 import dev.flotilla.raft.replica.StorageFailure;
 import dev.flotilla.raft.request.ClientCall;
 import java.io.IOException;
+import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -167,7 +168,7 @@ public final class NodeLoop {
         replica.compaction.startIfDue();
       });
       enforceWalLimit();
-    } catch (StorageFailure e) {
+    } catch (StorageFailure | UncheckedIOException e) {
       stop(STORAGE_FAILURE, "this node's disk failed", e);
       return Long.MAX_VALUE;
     } catch (RuntimeException | Error e) {
