@@ -27,11 +27,12 @@ import dev.flotilla.proto.mvcc.v1.TxnRequest;
 import dev.flotilla.proto.mvcc.v1.TxnResponse;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.time.Duration;
-import java.util.ArrayDeque;
 import java.util.ArrayList;
-import java.util.Deque;
 import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 import org.junit.jupiter.api.AfterEach;
@@ -219,29 +220,31 @@ final class RangeCallTest {
   }
 
   @Test
-  void largeAnswersOfOneCallerTakeTurns() {
+  void largeAnswersOfOneCallerTakeTurns() throws InterruptedException {
     putMegabytes(10);
     // Each read gets one page in each round, so all of them grow at the same time.
-    Deque<Runnable> pages = new ArrayDeque<>();
+    BlockingQueue<Runnable> pages = new LinkedBlockingQueue<>();
     EtcdStore slow =
         new EtcdStore(
             (request, options) ->
                 keyspace.execute(request, options).thenApplyAsync(answer -> answer, pages::add),
             LocalKeyspace.GROUP,
             store.identity());
-    List<CompletableFuture<RangeResponse>> reads = new ArrayList<>();
+    List<CompletableFuture<Integer>> reads = new ArrayList<>();
     for (int i = 0; i < 6; i++) {
       Permit own = gate.newUncountedPermit(permit.caller());
       reads.add(
           RangeCall.read(slow, new EtcdCall(own, null, false), RangeCall.prefix(PREFIX).build())
-              .whenComplete((_, _) -> pages.add(own::close)));
+              .thenApply(RangeResponse::getKvsCount)
+              .whenCompleteAsync((_, _) -> own.close(), pages::add));
     }
 
-    while (!pages.isEmpty()) {
-      pages.remove().run();
+    // The admission queue may pause between the pages.
+    while (!reads.stream().allMatch(CompletableFuture::isDone)) {
+      Objects.requireNonNull(pages.poll(30, TimeUnit.SECONDS), "a deadlock").run();
     }
 
-    assertThat(reads).allMatch(read -> read.isDone() && read.join().getKvsCount() == 10);
+    assertThat(reads).allMatch(read -> read.join() == 10);
     assertThat(gate.memoryBytes()).isZero();
   }
 
