@@ -3,6 +3,7 @@ package dev.flotilla.mvcc;
 import com.google.protobuf.ByteString;
 import dev.flotilla.kv.state.RecordReader;
 import dev.flotilla.kv.state.RecordWriter;
+import java.util.Arrays;
 import java.util.Objects;
 
 /**
@@ -27,16 +28,25 @@ final class DeferredDeletes {
   /** False only if there are no deferred deletes, which saves a lookup for each key read. */
   private boolean mayExist;
 
+  /** No marker is below this key. A scan from the beginning would pass ever more tombstones. */
+  private byte[] lowest = FIRST;
+
   DeferredDeletes(MvccState state) {
     this.state = state;
   }
 
   /** Checks whether deferred deletes exist. Must be called after loading the state. */
   void load() {
+    lowest = FIRST;
+    findLowest();
+  }
+
+  private void findLowest() {
     mayExist = false;
     state.scanWithinPrefix(
-        FIRST,
-        (_, _) -> {
+        lowest,
+        (marker, _) -> {
+          lowest = marker;
           mayExist = true;
           return false;
         });
@@ -48,10 +58,14 @@ final class DeferredDeletes {
 
   /** Marks the key as deleted by the given change, and leaves its value in place. */
   void add(ByteString key, long revision, int offset) {
+    byte[] marker = MvccKeys.deferred(key);
+    if (!mayExist || Arrays.compareUnsigned(marker, lowest) < 0) {
+      lowest = marker;
+    }
     mayExist = true;
     byte[] position =
         new RecordWriter(16).writeByte(FORMAT).writeNumber(revision).writeNumber(offset).toArray();
-    state.replace(MvccKeys.deferred(key), null, position);
+    state.replace(marker, null, position);
     state.replace(MvccKeys.past(key, revision, offset), null, EMPTY);
   }
 
@@ -87,7 +101,7 @@ final class DeferredDeletes {
     }
     int[] bytes = {0};
     state.scanInSteps(
-        FIRST,
+        lowest,
         null,
         limit,
         markers -> {
@@ -96,6 +110,6 @@ final class DeferredDeletes {
           }
           return bytes[0] < maxBytes;
         });
-    load();
+    findLowest();
   }
 }
