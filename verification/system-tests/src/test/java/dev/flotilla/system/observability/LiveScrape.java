@@ -70,10 +70,7 @@ public record LiveScrape(List<Target> targets) {
   /** Sets a quota and waits for the metrics that exist only per quota. */
   public static void addQuota(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
-    CommandRun run = new CommandRun();
-    assertThat(run.run("quota", "set", "tenant/", "--bytes", "1GiB", "-c", balancer))
-        .as(run::err)
-        .isZero();
+    configure("quota", "set", "tenant/", "--bytes", "1GiB", "-c", balancer);
     Awaitility.await("the metrics of a quota")
         .atMost(Duration.ofSeconds(60))
         .ignoreExceptionsInstanceOf(IOException.class)
@@ -86,10 +83,7 @@ public record LiveScrape(List<Target> targets) {
    */
   public static void addSites(ClusterConfig config) {
     String balancer = "http://" + config.balancer().advertise();
-    CommandRun run = new CommandRun();
-    assertThat(run.run("placement", "set", "sites=east,central,west", "-c", balancer))
-        .as(run::err)
-        .isZero();
+    configure("placement", "set", "sites=east,central,west", "-c", balancer);
     Awaitility.await("the metrics of sites")
         .atMost(Duration.ofSeconds(60))
         .ignoreExceptionsInstanceOf(IOException.class)
@@ -97,6 +91,16 @@ public record LiveScrape(List<Target> targets) {
             of(config)
                 .names()
                 .containsAll(List.of("flotilla_site_listed", "flotilla_site_round_trip_seconds")));
+  }
+
+  /** Repeats an idempotent command, because a cold cluster on a busy machine may answer late. */
+  private static void configure(String... command) {
+    Awaitility.await(String.join(" ", command))
+        .atMost(Duration.ofSeconds(60))
+        .untilAsserted(() -> {
+          CommandRun run = new CommandRun();
+          assertThat(run.run(command)).as(run::err).isZero();
+        });
   }
 
   private static Target target(HttpClient http, String job, String instance)
