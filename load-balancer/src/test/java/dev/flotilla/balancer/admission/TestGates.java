@@ -37,6 +37,15 @@ public final class TestGates {
     return gate(service, LIMITS, queue, AccessSource.OPEN, new SimpleMeterRegistry());
   }
 
+  /**
+   * Returns a gate whose queue has no time. A real timer would start waiting requests on its own
+   * thread, and an embedded channel is not thread-safe.
+   */
+  public static AdmissionControl openWithoutTimer(KvService service, AdmissionLimits limits) {
+    AdmissionQueue queue = new AdmissionQueue(new Liveness(() -> 0), (_, _) -> {}, () -> 0);
+    return gate(service, limits, queue, AccessSource.OPEN, new SimpleMeterRegistry());
+  }
+
   private static AdmissionControl gate(
       KvService service,
       AdmissionLimits limits,

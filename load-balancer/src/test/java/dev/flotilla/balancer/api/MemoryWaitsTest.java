@@ -17,7 +17,6 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.memory.Reserve;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.io.IOException;
 import java.net.Socket;
 import java.time.Duration;
@@ -39,7 +38,7 @@ final class MemoryWaitsTest {
       new AdmissionLimits(4_096, 4 * MIB, MemoryPlan.forHeap(368 * MIB), Duration.ofSeconds(5));
 
   private final FakeKv kv = new FakeKv(1);
-  private final AdmissionControl gate = TestGates.open(kv, LIMITS, new SimpleMeterRegistry());
+  private final AdmissionControl gate = TestGates.openWithoutTimer(kv, LIMITS);
   private final Routes routes = routes(new KvCalls(kv, gate));
   private final List<TestConnection> clients = new ArrayList<>();
 

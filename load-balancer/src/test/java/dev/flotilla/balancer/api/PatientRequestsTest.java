@@ -20,7 +20,6 @@ import dev.flotilla.memory.Account;
 import dev.flotilla.memory.MemoryPool.Reservation;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Delete;
-import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -34,8 +33,7 @@ final class PatientRequestsTest {
   private static final int LARGE_BYTES = 100_000;
 
   private final FakeKv kv = new FakeKv(2);
-  private final AdmissionControl gate =
-      TestGates.open(kv, TestApi.LIMITS, new SimpleMeterRegistry());
+  private final AdmissionControl gate = TestGates.openWithoutTimer(kv, TestApi.LIMITS);
   private final Routes routes = new Routes(new KvApi(new KvCalls(kv, gate)).routes());
   private final List<TestConnection> clients = new ArrayList<>();
 
