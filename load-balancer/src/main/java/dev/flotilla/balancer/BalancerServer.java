@@ -17,6 +17,7 @@ import dev.flotilla.balancer.load.ClusterLoad;
 import dev.flotilla.balancer.load.LoadMetrics;
 import dev.flotilla.balancer.load.QueueMetrics;
 import dev.flotilla.balancer.operator.OperatorServices;
+import dev.flotilla.balancer.redis.ClassPreloader;
 import dev.flotilla.balancer.redis.RedisHost;
 import dev.flotilla.balancer.redis.RedisOptions;
 import dev.flotilla.balancer.redis.RedisPort;
@@ -312,7 +313,7 @@ public final class BalancerServer implements AutoCloseable {
     if (options.redis() != null && options.redis().sentinel() != null) {
       // A failover can send all Sentinel clients to a balancer that has never run a Redis command.
       // Load the classes now, so that their first commands need not wait for that.
-      RequestClasses.preload();
+      ClassPreloader.preloadCommandPath();
     }
     WebServer web =
         WebServer.start(

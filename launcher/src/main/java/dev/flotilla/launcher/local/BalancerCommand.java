@@ -126,7 +126,6 @@ public final class BalancerCommand implements Callable<Integer> {
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
     ServerStartup.warnAboutTraceSettings(terminal);
     try (BalancerInstance _ = BalancerInstance.start(cluster, dashboardFeatures(), null)) {
-      LatePreload.ofBalancer();
       // Sends the supervisor this process's id and the name of its log.
       supervisorInbox.ifPresent(inbox -> inbox.announce(log));
       terminal.line(

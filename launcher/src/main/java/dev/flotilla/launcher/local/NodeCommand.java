@@ -285,7 +285,6 @@ public final class NodeCommand implements Callable<Integer> {
             supervised);
     Optional<SupervisorInbox> supervisorInbox =
         ServerStartup.attachToSupervisor(cluster, signals, supervised);
-    LatePreload.ofNode();
     // The layout may have changed at runtime, so use the copy in the node's directory.
     List<ClusterConfig.Group> groupsWithoutData =
         HostedGroups.withMissingData(

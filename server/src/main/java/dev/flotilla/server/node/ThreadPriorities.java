@@ -32,7 +32,6 @@ public final class ThreadPriorities {
   private static final Map<String, Integer> INCREMENTS =
       Map.of(
           "C2 Compiler", A_TENTH,
-          "class-preloader", A_TENTH,
           "rocksdb:", A_THIRD,
           "state-writer", A_THIRD,
           "state-reader", A_THIRD,

@@ -60,7 +60,6 @@ final class PeriodicTasksTest {
           Map.entry("ForgetQueue", "postpones one batch, and LockResolver finishes what it leaves"),
           Map.entry("FreezePermit", "only completes futures"),
           Map.entry("GroupCommit", "postpones one batch, which has a timeout of its own"),
-          Map.entry("LatePreload", "runs once, and only saves time"),
           Map.entry("NodeClient", "logs a handler's bug, and each request sets the timer again"),
           Map.entry("OpenArchive", "sleeps between the attempts of one call, which then fails"),
           Map.entry("PeerDialer", "status names a peer that is not reached"),

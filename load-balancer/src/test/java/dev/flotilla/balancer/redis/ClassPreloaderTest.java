@@ -1,4 +1,4 @@
-package dev.flotilla.common.task;
+package dev.flotilla.balancer.redis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 

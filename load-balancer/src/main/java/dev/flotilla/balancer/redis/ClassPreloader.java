@@ -1,5 +1,9 @@
-package dev.flotilla.common.task;
+package dev.flotilla.balancer.redis;
 
+import dev.flotilla.client.routing.Layout;
+import dev.flotilla.proto.kv.v1.Command;
+import dev.flotilla.proto.load.v1.SlowEntry;
+import dev.flotilla.redis.RedisCommands;
 import java.io.IOException;
 import java.net.JarURLConnection;
 import java.net.URL;
@@ -10,8 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loads and verifies classes before their first use. A server would otherwise do that on threads
- * that all its clients share, just when it takes over from another or begins a new kind of work.
+ * Loads and verifies classes before their first use. A balancer that has had no traffic would
+ * otherwise do that on its event loop, just when clients fail over to it.
  */
 public final class ClassPreloader {
   private static final Logger log = LoggerFactory.getLogger(ClassPreloader.class);
@@ -19,13 +23,18 @@ public final class ClassPreloader {
 
   private ClassPreloader() {}
 
-  public static void preloadPackagesOf(List<Class<?>> members) {
-    for (Class<?> member : members) {
+  /** Preloads the packages through which a Redis command passes. */
+  public static void preloadCommandPath() {
+    // The first command is often slow enough to be recorded for SLOWLOG. Such an entry has a
+    // protobuf map field, which needs the descriptors loaded.
+    var _ = SlowEntry.getDescriptor();
+    for (Class<?> member :
+        List.of(ClassPreloader.class, RedisCommands.class, Layout.class, Command.class)) {
       try {
         preloadPackageOf(member);
       } catch (IOException | ClassNotFoundException | LinkageError e) {
         log.warn(
-            "cannot preload {}, so the first requests will be slower", member.getPackageName(), e);
+            "cannot preload {}, so the first commands will be slower", member.getPackageName(), e);
       }
     }
   }
@@ -44,7 +53,7 @@ public final class ClassPreloader {
           String type = name.substring(0, name.length() - SUFFIX.length());
           // getConstructors() makes the JVM link and verify the class. The class is not
           // initialized, so its static initializers still run at its first real use.
-          var unused = Class.forName(type, false, member.getClassLoader()).getConstructors();
+          var _ = Class.forName(type, false, member.getClassLoader()).getConstructors();
         }
       }
     }
