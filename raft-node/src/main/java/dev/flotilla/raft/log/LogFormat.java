@@ -56,6 +56,8 @@ final class LogFormat {
 
   static final String SEGMENT_SUFFIX = ".wal";
 
+  private static final String MARKER_SUFFIX = ".reached";
+
   /** Unfinished files have this suffix; recovery deletes them. */
   static final String STAGING_SUFFIX = ".tmp";
 
@@ -67,14 +69,31 @@ final class LogFormat {
     return (position + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /** Returns a segment's file name: its number in zero-padded hexadecimal, so that names sort. */
   static String segmentName(long sequence) {
-    return String.format(Locale.ROOT, "%0" + SEQUENCE_DIGITS + "x", sequence) + SEGMENT_SUFFIX;
+    return nameOf(sequence, SEGMENT_SUFFIX);
   }
 
   static boolean isSegmentName(String name) {
-    return name.length() == SEQUENCE_DIGITS + SEGMENT_SUFFIX.length()
-        && name.endsWith(SEGMENT_SUFFIX)
+    return isNameWith(name, SEGMENT_SUFFIX);
+  }
+
+  /** Returns the file name of a {@link SegmentMarker}. */
+  static String markerName(long sequence) {
+    return nameOf(sequence, MARKER_SUFFIX);
+  }
+
+  static boolean isMarkerName(String name) {
+    return isNameWith(name, MARKER_SUFFIX);
+  }
+
+  /** The number is in zero-padded hexadecimal, so that names sort. */
+  private static String nameOf(long sequence, String suffix) {
+    return String.format(Locale.ROOT, "%0" + SEQUENCE_DIGITS + "x", sequence) + suffix;
+  }
+
+  private static boolean isNameWith(String name, String suffix) {
+    return name.length() == SEQUENCE_DIGITS + suffix.length()
+        && name.endsWith(suffix)
         && name.chars().limit(SEQUENCE_DIGITS).allMatch(c -> Character.digit(c, 16) >= 0);
   }
 

@@ -68,6 +68,7 @@ final class LogRecovery {
     try {
       openSegments();
       scan();
+      failIfShorterThanMarked();
     } catch (IOException | RuntimeException e) {
       close(e);
       throw e;
@@ -269,6 +270,16 @@ final class LogRecovery {
     return records;
   }
 
+  private void failIfShorterThanMarked() throws IOException {
+    long marked = new SegmentMarker(disk, directory).sequence();
+    if (marked > (retainedSegments.isEmpty() ? 0 : retainedSegments.getLast().sequence)) {
+      throw LogDamagedException.at(
+          directory + "/" + LogFormat.segmentName(marked),
+          LogFormat.SEGMENT_HEADER_BYTES,
+          "the segment had been synced, but it is missing or has no valid batch");
+    }
+  }
+
   /** Throws if a later batch proves that the missing one had been synced. */
   private void failIfSynced(int at, long position) throws IOException {
     for (int i = at; i < scanners.size(); i++) {
@@ -304,6 +315,7 @@ final class LogRecovery {
               + ")");
     }
     failIfSynced(0, LogFormat.SEGMENT_HEADER_BYTES);
+    failIfShorterThanMarked();
     for (SegmentScanner scanner : scanners.reversed()) {
       delete(scanner.segment());
     }

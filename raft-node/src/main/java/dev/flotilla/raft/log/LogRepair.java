@@ -263,7 +263,10 @@ public final class LogRepair implements AutoCloseable {
       } else if (next < scanners.size()) {
         return next;
       } else {
-        endReached = isTornTail(at, position, nextBatch) && hasCompleteCheckpoint(replay);
+        endReached =
+            scanners.get(at).segment().sequence >= new SegmentMarker(disk, directory).sequence()
+                && isTornTail(at, position, nextBatch)
+                && hasCompleteCheckpoint(replay);
         return next;
       }
     }

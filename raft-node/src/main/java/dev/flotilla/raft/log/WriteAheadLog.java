@@ -36,6 +36,7 @@ public final class WriteAheadLog implements AutoCloseable {
 
   private final WalOptions options;
   private final SegmentAllocator allocator;
+  private final SegmentMarker marker;
   private final ReservedSpace reservedSpace;
   private final NavigableMap<Long, Segment> segments;
   private final BatchWriter writer;
@@ -57,12 +58,14 @@ public final class WriteAheadLog implements AutoCloseable {
   private WriteAheadLog(
       WalOptions options,
       SegmentAllocator allocator,
+      SegmentMarker marker,
       ReservedSpace reservedSpace,
       NavigableMap<Long, Segment> segments,
       BatchWriter writer,
       SortedMap<Integer, GroupState> states) {
     this.options = options;
     this.allocator = allocator;
+    this.marker = marker;
     this.reservedSpace = reservedSpace;
     this.segments = segments;
     this.writer = writer;
@@ -115,13 +118,16 @@ public final class WriteAheadLog implements AutoCloseable {
       replay.finish(directory);
       unwritten = false;
       writer.sync();
+      SegmentMarker marker = new SegmentMarker(disk, directory);
+      marker.moveTo(active);
+      disk.syncDirectory(directory);
       NavigableMap<Long, Segment> segments = new TreeMap<>();
       for (Segment segment : recovery.dropMovedTail()) {
         segments.put(segment.sequence, segment);
       }
       segments.put(active.sequence, active);
       WriteAheadLog log =
-          new WriteAheadLog(options, allocator, reservedSpace, segments, writer, replay.groups());
+          new WriteAheadLog(options, allocator, marker, reservedSpace, segments, writer, replay.groups());
       log.reclaim();
       return log;
     } catch (IOException | RuntimeException e) {
@@ -139,7 +145,7 @@ public final class WriteAheadLog implements AutoCloseable {
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)
-        || disk.list(directory).stream().anyMatch(LogFormat::isSegmentName);
+        || disk.list(directory).stream().anyMatch(name -> LogFormat.isSegmentName(name) || LogFormat.isMarkerName(name));
   }
 
   /** Reserves disk space for a write that finds the disk full; see {@link ReservedSpace}. */
@@ -208,6 +214,7 @@ public final class WriteAheadLog implements AutoCloseable {
     }
     try {
       writer.sync();
+      marker.moveTo(writer.segment());
       syncs.incrementAndGet();
       writtenBytes.set(writer.writtenBytes());
       reclaim();

@@ -34,6 +34,9 @@
  * small, an idle log is sealed with an empty batch, which proves that the last sync completed; see
  * {@link dev.flotilla.raft.log.WriteAheadLog#seal}.
  *
+ * <p>No later batch can prove that the newest segments have vanished, so the name of a file records
+ * how far the log has reached ({@code SegmentMarker}).
+ *
  * <p>A batch also names its segment and carries the checksum of the batch before it, so that stale
  * or misplaced bytes with a valid checksum are rejected.
  *

@@ -117,7 +117,7 @@ final class LogDamageTest {
   /** Returns the most recently written segment, ignoring a preallocated one after it. */
   private String lastWithBatches() throws IOException {
     String last = FIRST;
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       last = lastByte(disk.content("wal/" + name)) > 512 ? "wal/" + name : last;
     }
     return last;
@@ -200,7 +200,7 @@ final class LogDamageTest {
     Map<Integer, LogModel.Group> complete = LogModel.of(log);
     SplittableRandom random = new SplittableRandom(1);
     int refused = 0;
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       int size = disk.content("wal/" + name).length;
       for (int position = 0; position < size; position += 1 + random.nextInt(12)) {
         SimulatedDisk copy = disk.durableImage();
@@ -222,13 +222,47 @@ final class LogDamageTest {
   void aMissingSegmentIsRefused() throws IOException {
     log.create(1, base(0, 0));
     syncedEntries(1, 1, 40);
-    List<String> names = disk.list("wal");
+    List<String> names = Logs.segments(disk);
     assertThat(names).hasSizeGreaterThan(4);
     for (String name : names.subList(0, names.size() - 2)) {
       SimulatedDisk copy = disk.durableImage();
       copy.delete("wal/" + name);
       assertThatThrownBy(() -> Logs.open(copy)).as(name).isInstanceOf(LogDamagedException.class);
     }
+  }
+
+  @Test
+  void aLogWhoseNewestSegmentHasVanishedIsRefusedAtAnyLength() throws IOException {
+    log.create(1, base(0, 0));
+    for (long index = 1; index <= 40; index++) {
+      syncedEntries(1, index, index);
+      disk.syncDirectory("wal");
+      String newest = lastWithBatches();
+      SimulatedDisk deleted = disk.durableImage();
+      deleted.delete(newest);
+      SimulatedDisk emptied = disk.durableImage();
+      try (DiskFile file = emptied.open(newest, OpenMode.READ_WRITE)) {
+        file.truncate(LogFormat.SEGMENT_HEADER_BYTES);
+      }
+      for (SimulatedDisk copy : List.of(deleted, emptied)) {
+        assertThatThrownBy(() -> Logs.open(copy))
+            .as("after entry %d", index)
+            .isInstanceOf(LogDamagedException.class);
+      }
+    }
+  }
+
+  @Test
+  void aLogWithoutItsMarkerLosesNothingAndGetsANewOne() throws IOException {
+    log.create(1, base(0, 0));
+    syncedEntries(1, 1, 2);
+    disk.delete("wal/" + LogFormat.markerName(1));
+    syncedEntries(1, 3, 40);
+    disk.kill();
+    assertThat(recovered(1)).isEqualTo(describe(entries(1, 40, 1)));
+    disk.kill();
+    disk.delete(lastWithBatches());
+    assertThatThrownBy(() -> Logs.open(disk)).isInstanceOf(LogDamagedException.class);
   }
 
   @Test
@@ -299,10 +333,10 @@ final class LogDamageTest {
     syncedEntries(1, 1, 9);
     disk.kill();
     disk.flipBit(FIRST, FIRST_SYNC + 50, 1);
-    List<String> names = disk.list("wal");
+    List<String> names = Logs.segments(disk);
     byte[] content = disk.content(FIRST);
     assertThatThrownBy(() -> Logs.open(disk)).isInstanceOf(LogDamagedException.class);
-    assertThat(disk.list("wal")).isEqualTo(names);
+    assertThat(Logs.segments(disk)).isEqualTo(names);
     assertThat(disk.content(FIRST)).isEqualTo(content);
     disk.flipBit(FIRST, FIRST_SYNC + 50, 1);
     assertThat(recovered(1)).isEqualTo(describe(entries(1, 9, 1)));

@@ -169,13 +169,13 @@ final class LogFailureTest {
       group.append(entries(index, index, 1));
       log.sync();
     }
-    assertThat(disk.list("wal")).hasSize(1);
+    assertThat(Logs.segments(disk)).hasSize(1);
     disk.setFaults(SimulatedDisk.Faults.NONE);
     for (int index = 31; index <= 60; index++) {
       group.append(entries(index, index, 1));
       log.sync();
     }
-    assertThat(disk.list("wal")).hasSizeGreaterThan(3);
+    assertThat(Logs.segments(disk)).hasSizeGreaterThan(3);
     disk.crashLosingAllUnsynced();
     log = Logs.open(disk);
     assertThat(all(log.group(1).orElseThrow())).isEqualTo(describe(entries(1, 60, 1)));
@@ -200,7 +200,7 @@ final class LogFailureTest {
   void aDiskThatFailedInTheBackgroundIsNoticedBeforeItsWorkIsNeeded() throws IOException {
     fail(Operation.RENAME);
     long index = 3;
-    while (!disk.list("wal").toString().contains(".tmp")) {
+    while (!Logs.segments(disk).toString().contains(".tmp")) {
       log.checkBackground();
       group.append(entries(index, index, 1));
       log.sync();

@@ -27,7 +27,7 @@ final class LogFuzzTest {
   @Test
   void aCorruptLastSegmentIsRefusedOrRecoversASyncedState() throws IOException {
     write();
-    List<String> names = disk.list(Logs.DIRECTORY);
+    List<String> names = Logs.segments(disk);
     fuzz("last log segment", names.getLast(), states);
   }
 
@@ -35,7 +35,7 @@ final class LogFuzzTest {
   @Test
   void aCorruptEarlierSegmentIsRefusedOrLosesNothing() throws IOException {
     write();
-    List<String> names = disk.list(Logs.DIRECTORY);
+    List<String> names = Logs.segments(disk);
     fuzz("earlier log segment", names.get(1), states.subList(states.size() - 1, states.size()));
   }
 

@@ -62,11 +62,11 @@ final class LogOnRealDiskTest {
       log.sync();
     }
     assertThat(log.sizeBytes() - before).isGreaterThan(Logs.TINY.segmentBytes());
-    assertThat(new NioDisk(directory).list(Logs.DIRECTORY)).hasSize(1);
+    assertThat(Logs.segments(new NioDisk(directory))).hasSize(1);
     late.forEach(Runnable::run);
     group.append(entries(11, 11, 1));
     log.sync();
-    assertThat(new NioDisk(directory).list(Logs.DIRECTORY)).hasSize(2);
+    assertThat(Logs.segments(new NioDisk(directory))).hasSize(2);
     log.close();
     try (WriteAheadLog again = open(BackgroundWork.INLINE)) {
       assertThat(all(again.group(1).orElseThrow())).isEqualTo(describe(entries(1, 11, 1)));

@@ -76,7 +76,7 @@ final class LogRepairTest {
   /** Seals and syncs the log, as after an idle period, and then kills the node. */
   private void rest() throws IOException {
     log.seal();
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       try (DiskFile file = disk.open("wal/" + name, OpenMode.READ_WRITE)) {
         file.sync();
       }
@@ -116,7 +116,7 @@ final class LogRepairTest {
   void aFlippedBitLeavesEachGroupIntactOrReportedAsTruncated() throws IOException {
     SplittableRandom random = new SplittableRandom(1);
     int repaired = 0;
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       int size = disk.content("wal/" + name).length;
       for (int position = 0; position < size; position += 1 + random.nextInt(30)) {
         SimulatedDisk copy = disk.durableImage();
@@ -131,7 +131,7 @@ final class LogRepairTest {
 
   @Test
   void lostAndMisdirectedWritesAreNoticed() throws IOException {
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       byte[] content = disk.content("wal/" + name);
       for (int at = 0; at + 512 <= content.length; at += 512) {
         byte[] sector = Arrays.copyOfRange(content, at, at + 512);
@@ -153,8 +153,8 @@ final class LogRepairTest {
 
   @Test
   void aMissingSegmentIsNoticed() throws IOException {
-    List<String> names = disk.list("wal");
-    for (String name : names.subList(0, names.size() - 2)) {
+    disk.syncDirectory("wal");
+    for (String name : Logs.segments(disk)) {
       SimulatedDisk copy = disk.durableImage();
       copy.delete("wal/" + name);
       copy.syncDirectory("wal");
@@ -165,7 +165,7 @@ final class LogRepairTest {
   /** Group 2 has compacted everything it had in the old segments. */
   @Test
   void damageToCompactedEntriesLeavesTheirGroupIntact() throws IOException {
-    String oldest = "wal/" + disk.list("wal").getFirst();
+    String oldest = "wal/" + Logs.segments(disk).getFirst();
     disk.flipBit(oldest, 1024 + 60, 0);
     assertThat(repair(disk)).containsExactly(2);
     checkRepaired(disk, Set.of(2), oldest);
@@ -174,7 +174,7 @@ final class LogRepairTest {
 
   @Test
   void theValidBeginningOfADamagedGroupIsKept() throws IOException {
-    List<String> names = disk.list("wal");
+    List<String> names = Logs.segments(disk);
     String middle = "wal/" + names.get(names.size() / 2);
     disk.flipBit(middle, 1024 + 60, 0);
     assertThat(repair(disk)).containsExactly(2);
@@ -193,7 +193,7 @@ final class LogRepairTest {
   /** The power fails at every operation of the repair in turn. */
   @Test
   void aRepairThatIsInterruptedIsDoneAgainOrCompleted() throws IOException {
-    String oldest = "wal/" + disk.list("wal").getFirst();
+    String oldest = "wal/" + Logs.segments(disk).getFirst();
     disk.flipBit(oldest, 1024 + 60, 0);
     SplittableRandom random = new SplittableRandom(7);
     boolean interrupted = true;
@@ -227,7 +227,7 @@ final class LogRepairTest {
   void damageInASealedLogIsNeverTakenForATornTail() throws IOException {
     List<String> cut = new ArrayList<>();
     String last = "";
-    for (String name : disk.list("wal")) {
+    for (String name : Logs.segments(disk)) {
       last = disk.content("wal/" + name).length > 1024 ? "wal/" + name : last;
     }
     byte[] content = disk.content(last);

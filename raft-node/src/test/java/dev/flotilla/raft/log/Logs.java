@@ -27,6 +27,11 @@ final class Logs {
     return WriteAheadLog.open(disk, DIRECTORY, IDENTITY, TINY);
   }
 
+  /** Returns the names of the log's files, without its marker. */
+  static List<String> segments(Disk disk) throws IOException {
+    return disk.list(DIRECTORY).stream().filter(name -> !LogFormat.isMarkerName(name)).toList();
+  }
+
   static SnapshotMeta base(long index, long term) {
     return new SnapshotMeta(index, term, THREE_VOTERS);
   }

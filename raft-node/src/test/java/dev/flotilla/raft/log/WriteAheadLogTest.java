@@ -306,7 +306,7 @@ final class WriteAheadLogTest {
     }
     assertThat(log.groups()).containsExactly(10_000);
     assertThat(log.sizeBytes()).isLessThan(3 * Logs.TINY.segmentBytes());
-    assertThat(disk.list(Logs.DIRECTORY)).hasSizeLessThan(5);
+    assertThat(Logs.segments(disk)).hasSizeLessThan(5);
   }
 
   @Test
@@ -317,6 +317,6 @@ final class WriteAheadLogTest {
       crash();
     }
     assertThat(all(group(1))).isEqualTo(describe(entries(1, 5, 1)));
-    assertThat(disk.list(Logs.DIRECTORY)).hasSizeLessThan(4);
+    assertThat(Logs.segments(disk)).hasSizeLessThan(4);
   }
 }

@@ -141,6 +141,18 @@ final class DamageTest {
   }
 
   @Test
+  void aNodeWithoutItsNewestSegmentRejoins() throws IOException {
+    try (RuntimeCluster cluster = withWrites(2, 22)) {
+      SimulatedDisk disk = stop(cluster);
+      String before = identity(cluster);
+      disk.delete(segments(disk).getLast());
+      cluster.start(DAMAGED);
+      assertThat(identity(cluster)).isNotEqualTo(before);
+      awaitRejoined(cluster);
+    }
+  }
+
+  @Test
   void aWipedFolderRejoinsAsANewReplica() throws IOException {
     try (RuntimeCluster cluster = withWrites(3, 22)) {
       SimulatedDisk disk = stop(cluster);

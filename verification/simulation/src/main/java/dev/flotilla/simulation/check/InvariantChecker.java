@@ -296,7 +296,7 @@ public final class InvariantChecker implements RunObserver {
 
   private static int segments(Host host) {
     try {
-      return host.disk().list("wal").size();
+      return (int) host.disk().list("wal").stream().filter(name -> name.contains(".wal")).count();
     } catch (IOException e) {
       throw DurableImage.unreadable(host.id(), e);
     }
