@@ -17,6 +17,8 @@ import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.Program;
 import dev.flotilla.proto.admin.v1.RaiseFormatReply;
 import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
+import dev.flotilla.proto.admin.v1.RecordAccessRecoveryReply;
+import dev.flotilla.proto.admin.v1.RecordAccessRecoveryRequest;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
 import dev.flotilla.proto.admin.v1.TransferLeadershipRequest;
@@ -165,6 +167,17 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
             new Call<RaiseFormatReply>(),
             (stub, call) -> stub.raiseFormat(request, call))
         .thenApply(Call::failureReason);
+  }
+
+  /** Adds an access recovery to a node's audit log. Completes with whether the node has it. */
+  public CompletableFuture<Boolean> recordAccessRecovery(String address, Deadline deadline) {
+    RecordAccessRecoveryRequest request = RecordAccessRecoveryRequest.getDefaultInstance();
+    return call(
+        address,
+        deadline,
+        new Call<RecordAccessRecoveryReply>(),
+        (stub, call) -> stub.recordAccessRecovery(request, call))
+        .thenApply(call -> call.failureReason().isEmpty());
   }
 
   /** Starts the call. The future completes normally when the call ends, even if the call failed. */

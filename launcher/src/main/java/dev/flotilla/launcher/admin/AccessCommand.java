@@ -120,7 +120,7 @@ public final class AccessCommand implements Callable<Integer> {
   int recover(@Mixin ClusterOptions options) {
     try (ClusterConnection cluster =
         options.connect(Duration.ofSeconds(3), /* stateHash= */ false)) {
-      String token = AccessRecovery.newRootToken(cluster);
+      String token = AccessRecovery.newRootToken(cluster, terminal::printErr);
       options.print(
           terminal,
           Json.object("enabled", true, "token", token),

@@ -10,9 +10,14 @@ import dev.flotilla.control.secret.SecretRequirement;
 import dev.flotilla.launcher.connect.ClusterConnection;
 import dev.flotilla.launcher.exit.CommandFailure;
 import dev.flotilla.server.layout.FileLayout;
+import io.grpc.Deadline;
 import java.nio.file.Path;
 import java.security.SecureRandom;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 
 /**
  * Issues a new token for the user {@code root} when all existing tokens are lost. The token's hash
@@ -21,10 +26,12 @@ import java.util.concurrent.CompletionException;
  * users and roles, so recovery grants no additional access.
  */
 final class AccessRecovery {
+  private static final long RECORD_SECONDS = 5;
+
   private AccessRecovery() {}
 
   /** Enables access control, and adds and returns a token for {@code root}. Removes nothing. */
-  static String newRootToken(ClusterConnection cluster) {
+  static String newRootToken(ClusterConnection cluster, Consumer<String> onWarning) {
     Path file = cluster.config().balancer().access();
     if (file != null) {
       throw CommandFailure.failed(
@@ -32,6 +39,9 @@ final class AccessRecovery {
           "Add the hash of a new token there; see docs/operate/access.md.");
     }
     cluster.requireSecret();
+    if (!recordAtNodes(cluster)) {
+      onWarning.accept("warning: no node has added this recovery to its audit log");
+    }
     String token = Tokens.create(new SecureRandom());
     try (MetaConnection meta =
             new MetaConnection(FileLayout.of(cluster.config()), cluster.network());
@@ -50,5 +60,15 @@ final class AccessRecovery {
           "See flotilla status. The command is safe to repeat.");
     }
     return token;
+  }
+
+  /** No balancer sees the change, so the nodes log it. Returns whether any has done so. */
+  private static boolean recordAtNodes(ClusterConnection cluster) {
+    Deadline deadline = Deadline.after(RECORD_SECONDS, TimeUnit.SECONDS);
+    List<CompletableFuture<Boolean>> calls =
+        cluster.config().nodes().stream()
+            .map(node -> cluster.admin().recordAccessRecovery(node.grpcAddress(), deadline))
+            .toList();
+    return calls.stream().filter(CompletableFuture::join).count() > 0;
   }
 }

@@ -3,14 +3,22 @@ package dev.flotilla.launcher.admin;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import dev.flotilla.control.cluster.NodeAnswer;
 import dev.flotilla.launcher.commands.CommandRun;
+import dev.flotilla.launcher.connect.ClusterConnection;
+import dev.flotilla.proto.admin.v1.EventKind;
+import dev.flotilla.proto.admin.v1.NodeEvent;
+import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.server.config.ClusterConfig;
 import dev.flotilla.server.json.Json;
 import dev.flotilla.system.cluster.ClusterBuilder;
 import dev.flotilla.system.cluster.InJvmCluster;
+import io.grpc.Deadline;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,6 +59,19 @@ final class AccessRecoveryTest {
       CommandRun list = new CommandRun();
       list.run("access", "-c", url, "--token-file", found);
       assertThat(list.out()).contains("ann");
+      assertThat(eventsOfNode(config))
+          .filteredOn(event -> event.getKind() == EventKind.EVENT_KIND_ADMIN)
+          .anySatisfy(event -> assertThat(event.getText()).contains("access recovery"));
+    }
+  }
+
+  private static List<NodeEvent> eventsOfNode(ClusterConfig config) {
+    try (ClusterConnection cluster = new ClusterConnection(config, TIMEOUT, false)) {
+      StatusRequest all = StatusRequest.newBuilder().setEventsAfter(0).build();
+      Deadline deadline = Deadline.after(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
+      NodeAnswer answer =
+          cluster.admin().status(config.node(1).grpcAddress(), all, deadline).join();
+      return ((NodeAnswer.Answered) answer).status().getEventsList();
     }
   }
 

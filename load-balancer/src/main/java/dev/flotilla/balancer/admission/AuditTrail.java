@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.concurrent.ArrayBlockingQueue;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -28,12 +29,18 @@ import tools.jackson.databind.node.ObjectNode;
  * never.
  *
  * <p>Lines wait in a bounded queue, so a slow disk delays no request. When the queue is full, the
- * line is dropped and counted; if the log is required, the action is refused. Thread-safe.
+ * line is dropped, and a later line has the count; if the log is required, the action is refused.
+ * Thread-safe.
  */
 public final class AuditTrail implements AutoCloseable {
   private static final Logger log = LoggerFactory.getLogger(AuditTrail.class);
   private static final JsonMapper JSON = new JsonMapper();
   private static final int MAX_QUEUED_LINES = 8_192;
+
+  /** Further room in the queue, which a flood of denials or operations cannot take from actions. */
+  private static final int RESERVED_LINES = 1_024;
+
+  private static final long LOSS_REPORT_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long RETRY_MILLIS = 1_000;
   private static final long CLOSE_MILLIS = 1_000;
   private static final long DELETION_SUMMARY_CHECK_MILLIS = 5_000;
@@ -74,8 +81,12 @@ public final class AuditTrail implements AutoCloseable {
 
   private final Options options;
   private final Sink sink;
-  private final BlockingQueue<String> lines = new ArrayBlockingQueue<>(MAX_QUEUED_LINES);
+  private final BlockingQueue<String> lines =
+      new ArrayBlockingQueue<>(MAX_QUEUED_LINES + RESERVED_LINES);
   private final Counter dropped;
+
+  /** The dropped lines that the log does not mention yet. */
+  private final AtomicLong unreported = new AtomicLong();
 
   private final DeletionLogLimiter deletions;
 
@@ -122,9 +133,9 @@ public final class AuditTrail implements AutoCloseable {
 
   private void logDenial(Caller caller, ObjectNode event) {
     if (caller.usage.denials.tryAcquire(MAX_DENIALS_PER_SECOND, System.nanoTime())) {
-      offer(event);
+      offerUnlessCrowded(event);
     } else {
-      dropped.increment();
+      drop();
     }
   }
 
@@ -186,7 +197,7 @@ public final class AuditTrail implements AutoCloseable {
       return false;
     }
     ObjectNode event = event("operation", caller.name()).put("text", text);
-    boolean queued = offer(withKeys(event, keys, MAX_KEYS, MAX_KEY_BYTES));
+    boolean queued = offerUnlessCrowded(withKeys(event, keys, MAX_KEYS, MAX_KEY_BYTES));
     return queued || !options.required;
   }
 
@@ -219,20 +230,46 @@ public final class AuditTrail implements AutoCloseable {
     return event;
   }
 
+  private boolean offerUnlessCrowded(ObjectNode event) {
+    if (lines.size() < MAX_QUEUED_LINES) {
+      return offer(event);
+    }
+    drop();
+    return false;
+  }
+
   private boolean offer(ObjectNode event) {
     boolean queued = lines.offer(JSON.writeValueAsString(event));
     if (!queued) {
-      dropped.increment();
+      drop();
     }
     return queued;
   }
 
+  private void drop() {
+    dropped.increment();
+    unreported.incrementAndGet();
+  }
+
+  private String takeLossReport() {
+    return JSON.writeValueAsString(
+        JSON.createObjectNode()
+            .put("at", Instant.now().toString())
+            .put("event", "lines-dropped")
+            .put("text", "lines that were left out: " + unreported.getAndSet(0)));
+  }
+
   private void writeAll() {
+    long reportedNanos = System.nanoTime();
     try {
       while (true) {
         String line = lines.poll(DELETION_SUMMARY_CHECK_MILLIS, TimeUnit.MILLISECONDS);
         if (line != null) {
           write(line);
+        }
+        if (unreported.get() > 0 && System.nanoTime() - reportedNanos >= LOSS_REPORT_NANOS) {
+          reportedNanos = System.nanoTime();
+          write(takeLossReport());
         }
         deletions.flushIfDue();
       }
@@ -245,6 +282,9 @@ public final class AuditTrail implements AutoCloseable {
     try {
       for (String line = lines.poll(); line != null; line = lines.poll()) {
         sink.write(line);
+      }
+      if (unreported.get() > 0) {
+        sink.write(takeLossReport());
       }
     } catch (IOException e) {
       log.error("event=audit-failing the last lines of the audit log are lost", e);

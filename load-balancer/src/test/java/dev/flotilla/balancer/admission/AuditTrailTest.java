@@ -25,6 +25,7 @@ import java.util.Collections;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
@@ -129,6 +130,30 @@ final class AuditTrailTest {
         .isInstanceOfSatisfying(
             KvAnswer.Failed.class,
             failed -> assertThat(failed.message()).contains("audit log cannot be written"));
+  }
+
+  @Test
+  void aFloodOnAStalledDiskDisplacesNoActionAndTheLogCountsWhatItLacks() {
+    CompletableFuture<Boolean> diskIsBack = new CompletableFuture<>();
+    AuditTrail.Sink stalled =
+        line -> {
+          diskIsBack.join();
+          written.add(line);
+        };
+    try (AuditTrail trail =
+        new AuditTrail(new AuditTrail.Options(Operations.ALL, false), stalled, meters)) {
+      Caller caller = new Caller(new Usage("a", new MemoryPool(MemoryPlan.SMALLEST)), "a", null);
+      for (int i = 0; i < 10_000; i++) {
+        trail.logOperation(caller, "get", List.of());
+      }
+      trail.logAdminAction(caller, "step-down g1", "done");
+      diskIsBack.complete(true);
+      Awaitility.await().until(() -> written.stream().anyMatch(line -> line.contains("step-down")));
+    }
+    long kept = written.stream().filter(line -> line.contains("\"operation\"")).count();
+    Awaitility.await()
+        .until(() ->
+            written.stream().anyMatch(line -> line.contains("left out: " + (10_000 - kept))));
   }
 
   @Test

@@ -127,7 +127,8 @@ public final class WriteAheadLog implements AutoCloseable {
       }
       segments.put(active.sequence, active);
       WriteAheadLog log =
-          new WriteAheadLog(options, allocator, marker, reservedSpace, segments, writer, replay.groups());
+          new WriteAheadLog(
+              options, allocator, marker, reservedSpace, segments, writer, replay.groups());
       log.reclaim();
       return log;
     } catch (IOException | RuntimeException e) {
@@ -145,7 +146,8 @@ public final class WriteAheadLog implements AutoCloseable {
    */
   public static boolean exists(Disk disk, String directory) throws IOException {
     return LogRepair.isReplacing(disk, directory)
-        || disk.list(directory).stream().anyMatch(name -> LogFormat.isSegmentName(name) || LogFormat.isMarkerName(name));
+        || disk.list(directory).stream()
+            .anyMatch(name -> LogFormat.isSegmentName(name) || LogFormat.isMarkerName(name));
   }
 
   /** Reserves disk space for a write that finds the disk full; see {@link ReservedSpace}. */

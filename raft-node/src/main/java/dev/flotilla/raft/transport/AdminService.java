@@ -16,6 +16,8 @@ import dev.flotilla.proto.admin.v1.MemoryAccount;
 import dev.flotilla.proto.admin.v1.NodeStatus;
 import dev.flotilla.proto.admin.v1.RaiseFormatReply;
 import dev.flotilla.proto.admin.v1.RaiseFormatRequest;
+import dev.flotilla.proto.admin.v1.RecordAccessRecoveryReply;
+import dev.flotilla.proto.admin.v1.RecordAccessRecoveryRequest;
 import dev.flotilla.proto.admin.v1.RecordDeletionReply;
 import dev.flotilla.proto.admin.v1.StatusRequest;
 import dev.flotilla.proto.admin.v1.TransferLeadershipReply;
@@ -126,6 +128,15 @@ final class AdminService extends AdminGrpc.AdminImplBase {
               .build());
     }
     respond(CompletableFuture.completedFuture(RecordDeletionReply.getDefaultInstance()), reply);
+  }
+
+  @Override
+  public void recordAccessRecovery(
+      RecordAccessRecoveryRequest request, StreamObserver<RecordAccessRecoveryReply> reply) {
+    node.audit(
+        MethodAccess.caller(), "record an access recovery, which gives root a new token", "done");
+    respond(
+        CompletableFuture.completedFuture(RecordAccessRecoveryReply.getDefaultInstance()), reply);
   }
 
   @Override

@@ -72,6 +72,7 @@ final class MethodAccess implements ServerInterceptor {
           // The driver runs on a node, and needs to read the status and change members.
           allow(AdminGrpc.getStatusMethod(), NODE, BALANCER, ADMIN, CLIENT, MONITOR, BACKUP),
           allow(AdminGrpc.getRecordDeletionMethod(), NODE, BALANCER, ADMIN, CLIENT),
+          allow(AdminGrpc.getRecordAccessRecoveryMethod(), NODE, BALANCER, ADMIN),
           allow(AdminGrpc.getTransferLeadershipMethod(), BALANCER, ADMIN),
           allow(AdminGrpc.getChangeMembersMethod(), NODE, BALANCER, ADMIN),
           allow(AdminGrpc.getRaiseFormatMethod(), BALANCER, ADMIN),

@@ -50,6 +50,9 @@ final class NodeMethods {
           Map.entry(
               AdminGrpc.getRecordDeletionMethod(),
               Set.of(Role.NODE, Role.BALANCER, Role.ADMIN, Role.CLIENT)),
+          Map.entry(
+              AdminGrpc.getRecordAccessRecoveryMethod(),
+              Set.of(Role.NODE, Role.BALANCER, Role.ADMIN)),
           Map.entry(AdminGrpc.getRaiseFormatMethod(), Set.of(Role.BALANCER, Role.ADMIN)),
           Map.entry(AdminGrpc.getBootstrapMethod(), Set.of(Role.BALANCER, Role.ADMIN)));
 
