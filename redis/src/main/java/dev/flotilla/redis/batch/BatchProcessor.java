@@ -175,6 +175,11 @@ public final class BatchProcessor {
       }
       return;
     }
+    if (committer.belongsInCommonLane(batch)) {
+      batch.joinCommonLane();
+      finish();
+      return;
+    }
     // A first attempt that may write can speculate on cached records. After a recent conflict, a
     // batch reserves its keys instead.
     boolean speculates = runs == 0 && !batch.reservesKeys() && batch.anyJob(Job::mayWrite);
@@ -420,7 +425,7 @@ public final class BatchProcessor {
 
   private void onCommit(BatchRun run, CommitPlan plan, KvAnswer answer) {
     isReadingKeys = false;
-    committer.onAnswered(batch, plan);
+    committer.onAnswered(batch, plan, answer);
     if (answer instanceof KvAnswer.Committed committed) {
       if (plan.writes()) {
         batch.reservations.onCommitted(plan.ops());

@@ -2,6 +2,8 @@ package dev.flotilla.redis.batch;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.GroupAnswer;
+import dev.flotilla.client.routing.request.KvAnswer.Failed;
+import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.level.Levels;
@@ -37,7 +39,10 @@ final class CommitTurns {
   private static final int AVERAGED_KEYS = 8 * CommitSizing.MIN_COMMANDS;
 
   /** Turns end this long after the last conflict, to find out whether they are still needed. */
-  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(4);
+  private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** They end sooner if no other balancer has been ahead in the queue for this long. */
+  private static final long ALONE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The limit of a turn, and of a wait during which the queue does not advance. */
   static final long MAX_TURN_NANOS = TimeUnit.SECONDS.toNanos(3);
@@ -71,6 +76,7 @@ final class CommitTurns {
   private @Nullable Ticket committing;
   private double conflictShare;
   private long untilNanos;
+  private long lastRivalNanos;
   private long usualTurnNanos;
 
   CommitTurns(BatchContext context, Consumer<List<Member>> send) {
@@ -80,7 +86,8 @@ final class CommitTurns {
   }
 
   boolean areTaken() {
-    return context.nanoTime() - untilNanos < 0 && arePossible();
+    long now = context.nanoTime();
+    return now - untilNanos < 0 && now - lastRivalNanos < ALONE_NANOS && arePossible();
   }
 
   /** Between sites, the queries of a turn would take as long as the commits. */
@@ -100,6 +107,7 @@ final class CommitTurns {
       conflictShare += weight * ((metLock ? 1 : 0) - conflictShare);
     }
     if (metLock && conflictShare > CONTENDED_SHARE) {
+      lastRivalNanos = context.nanoTime();
       untilNanos = context.nanoTime() + PERIOD_NANOS;
       conflictShare = 1; // The first conflict after this period starts the next.
     }
@@ -116,6 +124,14 @@ final class CommitTurns {
         ask(ticket);
       }
     }
+    member.batch().onAwaitingPrepares(() -> withdraw(ticket, member));
+  }
+
+  /** An interrupted commit would only send its Prepares in order to abort. */
+  private void withdraw(Ticket ticket, Member member) {
+    if (ticket == waiting && ticket.members.remove(member)) {
+      member.answer().complete(Failed.notApplied(0, 0, FailureCode.OVERLOADED, "a group is late"));
+    }
   }
 
   /** Ends a wait or a turn that is stuck, and renews the ticket of any other turn. */
@@ -126,8 +142,7 @@ final class CommitTurns {
     long now = context.nanoTime();
     long ageNanos = now - ticket.sinceNanos;
     boolean isStuck =
-        ageNanos >= MAX_TURN_NANOS
-            || (ageNanos > 2 * usualTurnNanos && !context.router.liveness().lateGroups().isEmpty());
+        ageNanos >= MAX_TURN_NANOS || (ageNanos > 2 * usualTurnNanos && !context.router.liveness().lateGroups().isEmpty());
     if (isStuck && ticket == waiting) {
       begin(ticket);
     } else if (isStuck) {
@@ -160,6 +175,7 @@ final class CommitTurns {
       begin(ticket);
       return;
     }
+    lastRivalNanos = context.nanoTime();
     if (ahead < ticket.ahead) {
       ticket.ahead = ahead;
       ticket.sinceNanos = context.nanoTime();
@@ -190,10 +206,15 @@ final class CommitTurns {
     }
     committing = null;
     long now = context.nanoTime();
-    usualTurnNanos += (now - ticket.sinceNanos - usualTurnNanos) / 4;
-    if (ticket.members.stream().noneMatch(member -> member.batch().metLock)) {
-      // The conflicts that started the turns have also shortened the commits.
-      context.commitSizing.forgetConflicts(now);
+    if (ticket.ahead < Long.MAX_VALUE) {
+      lastRivalNanos = now;
+    }
+    if (!ticket.members.isEmpty()) {
+      usualTurnNanos += (now - ticket.sinceNanos - usualTurnNanos) / 4;
+      if (ticket.members.stream().noneMatch(member -> member.batch().metLock)) {
+        // The conflicts that started the turns have also shortened the commits.
+        context.commitSizing.forgetConflicts(now);
+      }
     }
     // A query that overtook the last one would leave the ticket in the queue until it expires.
     var _ =

@@ -8,6 +8,7 @@ import dev.flotilla.client.routing.request.KvRequest;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.redis.job.Job;
+import java.util.BitSet;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
@@ -25,6 +26,9 @@ public final class Committer {
 
   /** A batch that meets locks so often faces holders that take no turns, and must wait for them. */
   private static final int MAX_LOCKED_TURNS = 3;
+
+  /** A commit of so many keys may need many groups, each of which it costs two log entries. */
+  private static final int MIN_PIPELINE_KEYS = 8;
 
   private final BatchContext context;
 
@@ -46,7 +50,47 @@ public final class Committer {
             context.environment.router(), context.router::wanRttNanos, this::sendTransactions);
   }
 
-  /** Sends a batch's commit. After a failed one, the batch shares no further transaction. */
+  /**
+   * Returns whether a pipeline of unconditional writes must commit in one batch with the others of
+   * its kind. They cannot share a commit while a group is slow, and under contention each failure
+   * would scatter them. Alone they would multiply the load that has caused the failure. The price
+   * is that they all depend on one primary group, which some of them may not need.
+   */
+  boolean belongsInCommonLane(JobBatch batch) {
+    if (batch.isInCommonLane() || !isPipeline(batch) || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS) {
+      return false;
+    }
+    BitSet apart = sharing.groupsApart();
+    boolean isSlow =
+        apart.isEmpty()
+            ? turns.preventConflicts() || batch.anyJob(job -> job.source.hadStalledBatch)
+            : apart.intersects(groupsOf(batch));
+    // A commit within one group takes one log entry, and no locks.
+    return (batch.hasStalled() || isSlow) && groupsOf(batch).cardinality() > 1 && !context.hasDownGroup();
+  }
+
+  private static boolean isPipeline(JobBatch batch) {
+    return !batch.anyJob(job -> !job.isBlindWrite()) && keysOf(batch) >= MIN_PIPELINE_KEYS;
+  }
+
+  private static int keysOf(JobBatch batch) {
+    int keys = 0;
+    for (Job job : batch.jobs()) {
+      keys += job.keys.size();
+    }
+    return keys;
+  }
+
+  private BitSet groupsOf(JobBatch batch) {
+    BitSet groups = new BitSet();
+    batch.jobs().forEach(job -> job.keys.forEach(key -> groups.set(context.groupOf(key))));
+    return groups;
+  }
+
+  /**
+   * Sends a batch's commit. After a failed one, the batch shares no further transaction. A pipeline
+   * gets a second chance, because the cause was probably a slow group that it does not need.
+   */
   CompletableFuture<KvAnswer> commit(JobBatch batch, CommitPlan plan, boolean isFirst) {
     boolean hasHotKey =
         plan.ops().size() <= SharedCommit.MAX_MEMBER_OPS
@@ -55,6 +99,9 @@ public final class Committer {
     boolean hadMetLock = batch.metLock;
     batch.lockedCommits += hadMetLock ? 1 : 0;
     boolean mayTakeTurn = isUnconditional(plan) && batch.lockedCommits < MAX_LOCKED_TURNS;
+    boolean sharesAgain = batch.sharesCommit && !batch.hasSharedAgain && !hadMetLock && isPipeline(batch);
+    batch.hasSharedAgain |= sharesAgain;
+    batch.commitStartNanos = context.nanoTime();
     batch.metLock = false;
     batch.takesTurn = false;
     batch.reliesOnTurns = mayTakeTurn && turns.preventConflicts();
@@ -70,7 +117,7 @@ public final class Committer {
             .thenApply(Committer::toTransactionAnswer);
       }
       boolean wantsTurn = mayTakeTurn && turns.areTaken();
-      batch.mayShare = (isFirst || (wantsTurn && hadMetLock)) && maySharePlan(plan);
+      batch.mayShare = (isFirst || sharesAgain || (wantsTurn && hadMetLock)) && maySharePlan(plan);
       if (wantsTurn) {
         SharedCommit.Member member = SharedCommit.Member.of(context, batch, plan, hasHotKey);
         // A commit within one group takes no locks.
@@ -91,7 +138,10 @@ public final class Committer {
   }
 
   /** Must be called on the engine loop when a commit has been answered. */
-  void onAnswered(JobBatch batch, CommitPlan plan) {
+  void onAnswered(JobBatch batch, CommitPlan plan, KvAnswer answer) {
+    if (answer instanceof KvAnswer.Committed && isPipeline(batch)) {
+      sharing.recordCommit(() -> groupsOf(batch), context.nanoTime() - batch.commitStartNanos);
+    }
     if (isUnconditional(plan)) {
       turns.recordCommit(plan.ops().size(), batch.metLock, batch.takesTurn);
     }

@@ -43,6 +43,12 @@ public abstract class JobBatch implements RetryPolicy {
   /** Whether a lock has rejected a step since the latest commit began. */
   volatile boolean metLock;
 
+  /** Whether the batch has had its second chance to share a transaction. */
+  boolean hasSharedAgain;
+
+  /** When the latest commit began. */
+  long commitStartNanos;
+
   /** The earlier commits that have met a lock. */
   int lockedCommits;
 
@@ -159,6 +165,11 @@ public abstract class JobBatch implements RetryPolicy {
    */
   protected abstract boolean joinLanesOf(List<ByteString> undeclared);
 
+  /** Returns all jobs to their lane, and merges that with the balancer's common lane. */
+  protected abstract void joinCommonLane();
+
+  protected abstract boolean isInCommonLane();
+
   /**
    * Moves the jobs of these woken commands to the front of the batch, and returns whether the batch
    * has changed. If they compete with another batch, all jobs return to the lane instead.
@@ -194,6 +205,9 @@ public abstract class JobBatch implements RetryPolicy {
   protected abstract void end();
 
   protected abstract boolean hasEnded();
+
+  /** Returns whether the batch has taken so long that its lane proceeds without it. */
+  protected abstract boolean hasStalled();
 
   /**
    * Moves the jobs into one new batch per classifier value. Returns an empty list, and changes

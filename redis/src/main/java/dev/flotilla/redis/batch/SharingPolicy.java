@@ -14,6 +14,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 
 /**
  * Decides which batches share a two-phase commit, so that a group that stops answering hardly
@@ -25,7 +26,7 @@ import java.util.concurrent.TimeUnit;
  *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
  *       retries alone.
  *   <li>Until that group answers quickly again, and while any group is late, its batches share only
- *       with batches that need exactly the same groups.
+ *       with batches that need exactly the same groups. Pipelines that need it become one batch.
  * </ol>
  *
  * <p>Thread-safe.
@@ -91,8 +92,7 @@ final class SharingPolicy {
    * there are other sites, where another batch's groups would add round trips.
    */
   synchronized List<Sharers> divide(List<Member> members, boolean isDistant) {
-    BitSet apart = liveness.lateGroups();
-    apart.or(abortingGroups);
+    BitSet apart = groupsApart();
     Map<Key, List<Member>> byKey = new LinkedHashMap<>();
     for (Member member : members) {
       boolean isApart = isDistant || member.groups().intersects(apart);
@@ -109,6 +109,13 @@ final class SharingPolicy {
       }
     }
     return all;
+  }
+
+  /** Returns the groups to which rule 3 applies. */
+  synchronized BitSet groupsApart() {
+    BitSet apart = liveness.lateGroups();
+    apart.or(abortingGroups);
+    return apart;
   }
 
   /** In a tie, the first batch keeps its primary, which it chose for its most contended key. */
@@ -166,6 +173,14 @@ final class SharingPolicy {
         && groups.cardinality() > 1
         && tookNanos < prepareTimeoutNanos(groups, 0)) {
       abortingGroups.clear(group);
+    }
+  }
+
+  /** Records a successful commit, none of whose steps can have taken longer than it did. */
+  synchronized void recordCommit(Supplier<BitSet> groups, long tookNanos) {
+    if (!abortingGroups.isEmpty()) {
+      BitSet all = groups.get();
+      all.stream().forEach(group -> recordStep(group, all, tookNanos));
     }
   }
 

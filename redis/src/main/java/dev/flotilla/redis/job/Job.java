@@ -289,6 +289,11 @@ public final class Job implements Waiter.Run {
     return isProbe || (!isMultiOrScript() && !commands.getFirst().writes());
   }
 
+  /** Returns whether the job is a single command that overwrites its keys without reading them. */
+  public boolean isBlindWrite() {
+    return watched == null && commands.getFirst().isBlindWrite();
+  }
+
   public boolean mayWrite() {
     return mayWrite && !isProbe;
   }

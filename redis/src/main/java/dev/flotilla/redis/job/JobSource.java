@@ -33,6 +33,9 @@ public final class JobSource {
   /** Whether the connection has had many jobs at once, and has not been idle since. */
   public boolean hasLongPipeline;
 
+  /** Whether the last batch with a job of the connection has stalled, as the next one may. */
+  public boolean hadStalledBatch;
+
   private volatile Presence presence = Presence.WAITING;
   private volatile boolean closed;
 

@@ -24,6 +24,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.function.IntPredicate;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -174,13 +175,28 @@ final class LaneBatch extends JobBatch {
     }
     boolean merges = lanes.isAnyInOtherLane(undeclared, lane());
     if (merges) {
-      // The next batch has a new deadline, but must still drop the jobs of clients that left.
-      boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
-      jobs.forEach(job -> job.delayed |= keepsFailing);
-      keepOnly(0); // before the merge, or the jobs would overtake the other lane's
+      returnAllJobs(); // before the merge, or the jobs would overtake the other lane's
     }
     lanes.assignUndeclared(script, undeclared, lane());
     return merges;
+  }
+
+  @Override
+  protected void joinCommonLane() {
+    returnAllJobs();
+    lanes.mergeWithCommon(lane());
+  }
+
+  @Override
+  protected boolean isInCommonLane() {
+    return lanes.isCommon(lane());
+  }
+
+  /** The next batch has a new deadline, but must still drop the jobs of clients that left. */
+  private void returnAllJobs() {
+    boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
+    jobs.forEach(job -> job.delayed |= keepsFailing);
+    keepOnly(0);
   }
 
   @Override
@@ -198,9 +214,7 @@ final class LaneBatch extends JobBatch {
     }
     setJobs(Stream.concat(jobs.stream(), taken.stream()).sorted(Lane.WAITERS_FIRST).toList());
     if (competes) {
-      boolean keepsFailing = deadline.isFailingPersistently(context.nanoTime());
-      jobs.forEach(job -> job.delayed |= keepsFailing);
-      keepOnly(0);
+      returnAllJobs();
     }
     if (found < wanted.size()) {
       lane().moveWaitersToFront();
@@ -253,9 +267,10 @@ final class LaneBatch extends JobBatch {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
+    finished.forEach(job -> job.source.hadStalledBatch = hasStalled());
     context.commitSizing.recordDuration(finished.size(), deadline.ageNanos(now));
     // Briefly delay the next batch, so that these clients' next commands can join it.
-    lanes.linger(lane(), lanes.release(finished), deadline.ageNanos(now));
+    lanes.linger(lane(), lanes.release(finished), finished.size(), deadline.ageNanos(now));
     lanes.scheduleIfReady(lane());
     finished.forEach(job -> job.report(context.events));
     finished.forEach(job -> job.complete(deadline.timer));
@@ -282,14 +297,23 @@ final class LaneBatch extends JobBatch {
 
   // ---- stalls and splits ----
 
+  @Override
+  protected boolean hasStalled() {
+    return blocked != null;
+  }
+
   /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {
+    boolean wasInOutage = blockedInOutage;
     if (blocked == null
         ? context.nanoTime() - stallsAtNanos >= Math.max(turnNanos, queuedTurnNanos)
         : blockedForGroup != awaitedGroup
             || !blockedForKey.equals(lockedKey)
             || blockedInOutage != context.hasDownGroup()) {
       stall();
+    }
+    if (blockedInOutage && !wasInOutage && isInCommonLane()) {
+      onLateGroup(); // The batch may have been too old to split when the group became late.
     }
     if (blockedInOutage && anyJob(job -> job.waiter != null) && !isLargeJob && !wasInDoubt()) {
       leaveDownGroup();
@@ -320,6 +344,7 @@ final class LaneBatch extends JobBatch {
     if (!ended
         && stallOnLateGroup() != null
         && (sharesCommit
+            || (isInCommonLane() && !unaffected.isEmpty())
             || anyJob(job -> job.assignments.stream().anyMatch(key -> key.jobs > 1)))) {
       interrupt();
     }
@@ -337,11 +362,14 @@ final class LaneBatch extends JobBatch {
   /**
    * Returns a key of a late group that was not awaited yet, or null if the batch stays whole. Later
    * commands must not overtake blocking ones, and long pipelines would only be cut into many small
-   * batches.
+   * batches. A batch of the common lane that is slow anyway splits only for a group that is down.
    */
   private @Nullable ByteString findLateKey() {
     BitSet late = context.router.liveness().lateGroups();
     if (late.isEmpty()
+        || (isInCommonLane()
+            && deadline.ageNanos(context.nanoTime()) >= STALL_NANOS
+            && !context.hasDownGroup())
         || anyJob(Job::mayBlock)
         || !anyJob(job -> !job.source.hasLongPipeline)
         || anyKey(key -> !late.get(context.groupOf(key))) == null) {
@@ -395,10 +423,16 @@ final class LaneBatch extends JobBatch {
     }
     blockedInOutage = context.hasDownGroup();
     boolean isLongWait = awaitsLock || (group > 0 && context.isDown(group));
+    // One split for each late group would scatter the common lane's pipelines again.
+    BitSet late =
+        group > 0 && isInCommonLane() ? context.router.liveness().lateGroups() : new BitSet(0);
+    IntPredicate awaitsGroup = each -> each == group || late.get(each);
     Predicate<Assignment> isAwaited =
         withKeysOfWaiters(
             each ->
-                awaitsLock ? each.key.equals(blockedForKey) : context.groupOf(each.key) == group,
+                awaitsLock
+                    ? each.key.equals(blockedForKey)
+                    : awaitsGroup.test(context.groupOf(each.key)),
             awaitsLock);
     List<Assignment> toBlock = new ArrayList<>();
     Set<JobSource> others = new LinkedHashSet<>(jobs.stream().map(job -> job.source).toList());

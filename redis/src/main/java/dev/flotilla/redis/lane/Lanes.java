@@ -23,6 +23,7 @@ import org.jspecify.annotations.Nullable;
 final class Lanes {
   private static final int MIN_CLIENTS_TO_LINGER = 4;
   private static final long MAX_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+  private static final long MAX_COMMON_LINGER_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
 
   private final BatchContext context;
   private final KeysInUse keysInUse;
@@ -31,6 +32,9 @@ final class Lanes {
 
   /** Probes use separate lanes, so that they do not wait for the commits of their keys. */
   private final Map<ByteString, Assignment> probedKeys = new HashMap<>();
+
+  /** The lane in which pipelines commit as one batch while they cannot share a commit. */
+  private final Lane common = new Lane();
 
   Lanes(BatchContext context, KeysInUse keysInUse, Consumer<Lane> onReady) {
     this.context = context;
@@ -69,6 +73,14 @@ final class Lanes {
         .map(keys::get)
         .anyMatch(
             key -> key != null && key.lane instanceof Lane other && !other.current().equals(lane));
+  }
+
+  boolean isCommon(Lane lane) {
+    return common.current().equals(lane);
+  }
+
+  void mergeWithCommon(Lane lane) {
+    var _ = lane.merge(common.current());
   }
 
   /** Adds keys to a job, and merges their lanes with the job's. */
@@ -146,13 +158,15 @@ final class Lanes {
    * Delays the lane's next batch until most clients of the previous batch have sent their next
    * command. Otherwise the batch would start with only the clients that queued during the previous
    * commit. A hot key's clients would then take turns in two halves, and need two commits instead
-   * of one.
+   * of one. The clients of the common lane send whole pipelines, which take longer to arrive.
    */
-  void linger(Lane lane, int returningClients, long batchNanos) {
-    long nanos = Math.min(MAX_LINGER_NANOS, batchNanos / 3);
+  void linger(Lane lane, int returningClients, int batchJobs, long batchNanos) {
+    boolean isCommon = isCommon(lane);
+    int returningJobs = isCommon ? batchJobs : returningClients;
+    long nanos = Math.min(isCommon ? MAX_COMMON_LINGER_NANOS : MAX_LINGER_NANOS, batchNanos / 3);
     if (returningClients >= MIN_CLIENTS_TO_LINGER
         && nanos > 0
-        && lane.linger(returningClients * 3 / 4, context.commandsPerCommit())) {
+        && lane.linger(returningJobs * 3 / 4, context.commandsPerCommit())) {
       context.schedule(
           nanos,
           () -> {

@@ -5,7 +5,8 @@
  * <p>{@code Lanes} puts jobs that share a key or a connection into the same queue, a {@code Lane},
  * so that they do not conflict and a pipeline keeps its order. {@code LaneScheduler} takes a {@code
  * LaneBatch} from each idle lane, and starts it once it is admitted. If a batch takes too long, its
- * lane proceeds with the jobs that do not depend on it.
+ * lane proceeds with the jobs that do not depend on it. Pipelines of unconditional writes that
+ * cannot share a commit move to one <i>common</i> lane instead, and so become one batch.
  *
  * <p>An HSET, for example, takes these steps. Only its connection loop touches a connection.
  *

@@ -109,6 +109,24 @@ final class GroupCommitMutants {
                 "CommitTurns",
                 "context.nanoTime() + PERIOD_NANOS",
                 "context.nanoTime() + (1L << 50)"),
+        of("turns-while-alone", Focus.TURN_RULES, "a lone balancer keeps asking for turns")
+            .edit("CommitTurns", "now - lastRivalNanos < ALONE_NANOS", "true"),
+        of("turns-of-few-pipelines", Focus.TURN_RULES, "most pipelines wait behind a turn's lanes")
+            .edit("Committer", "? turns.preventConflicts() ||", "?"),
+        of("stalled-pipelines-scatter", Focus.BATCHING_RULES, "a storm of retries feeds itself")
+            .edit("Committer", "batch.hasStalled() ||", ""),
+        of("turns-half-full", Focus.TURN_RULES, "a balancer's pipelines commit in two halves")
+            .edit("Lanes", "isCommon ? batchJobs : returningClients", "returningClients"),
+        of("common-batch-awaits-pause", Focus.TURN_RULES, "a pause holds up the whole common lane")
+            .edit("LaneBatch", "|| (isInCommonLane() && !unaffected.isEmpty())", ""),
+        of("interrupted-awaits-turn", Focus.TURN_RULES, "a batch splits only after its turn")
+            .edit("CommitTurns", "ticket == waiting && ticket.members.remove(member)", "false"),
+        of("slow-group-scatters", Focus.BATCHING_RULES, "pipelines of a slow group commit alone")
+            .edit("Committer", "apart.intersects(groupsOf(batch))", "false"),
+        of("bystanders-scatter", Focus.BATCHING_RULES, "one slow Prepare ends others' sharing")
+            .edit("Committer", "isFirst || sharesAgain ||", "isFirst ||"),
+        of("common-lane-for-good", Focus.BATCHING_RULES, "a group that was slow once stays apart")
+            .edit("SharingPolicy", "if (!abortingGroups.isEmpty()) {", "if (false) {"),
         of("turns-after-one-conflict", Focus.TURN_RULES, "a rare conflict serializes all balancers")
             .edit("CommitTurns", "metLock && conflictShare > CONTENDED_SHARE", "metLock"),
         of("turns-stay-short", Focus.TURN_RULES, "the first conflicts shorten the commits of turns")
@@ -138,7 +156,7 @@ final class GroupCommitMutants {
                 "bulk-limit-ignores-groups",
                 Focus.BATCHING_RULES,
                 "each group gets a few keys per commit")
-            .edit("Lane", "MIN_UNITS_PER_GROUP = 32", "MIN_UNITS_PER_GROUP = 0"),
+            .edit("Lane", "MIN_UNITS_PER_GROUP = 96", "MIN_UNITS_PER_GROUP = 0"),
         of("long-batch-stalls", Focus.BATCHING_RULES, "pipelines are cut up behind a long batch")
             .edit("CommitSizing", "jobs * usualNanosPerJob", "0"),
         of("waiting-batch-timed", Focus.BATCHING_RULES, "one pause delays a lane's next stalls")

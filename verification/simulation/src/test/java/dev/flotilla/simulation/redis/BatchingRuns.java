@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.function.IntFunction;
+import java.util.function.LongConsumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
@@ -39,7 +40,10 @@ public final class BatchingRuns {
           BatchingRuns::pipelinesOverManyGroupsDoNotAllStartAtOnce,
           BatchingRuns::oneConnectionFillsLongCommits,
           BatchingRuns::commitsGrowWithTheGroups,
-          BatchingRuns::aPipelineOnOneKeyYieldsToSmallRequests);
+          BatchingRuns::aPipelineOnOneKeyYieldsToSmallRequests,
+          BatchingRuns::aSlowGroupDoesNotScatterPipelines,
+          BatchingRuns::unevenLatenciesDoNotScatterPipelines,
+          BatchingRuns::aLoadBesideSmallRequestsKeepsLongCommits);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -203,6 +207,69 @@ public final class BatchingRuns {
     cluster.pass(35);
     require(writes[0] > 1_000 && writes[0] < 5_000, writes[0] + " writes are in flight");
     var _ = cluster.awaitCommits();
+  }
+
+  private void aSlowGroupDoesNotScatterPipelines() {
+    Random random = new Random(1);
+    cluster.delayMillis = request -> request.getGroup() == 2 ? 150 : 0;
+    for (int round = 0; round < 2; round++) {
+      for (int i = 0; i < FULL_COMMIT; i++) {
+        List<Integer> groups = randomGroups(random);
+        sendPipeline(groups, groups.contains(2) ? _ -> {} : cluster::checkDelay);
+      }
+      int commits = cluster.awaitCommits();
+      require(commits <= 8, commits + " commits beside a slow group");
+    }
+
+    cluster.delayMillis = _ -> 0;
+    IntStream.range(0, FULL_COMMIT).forEach(_ -> sendPipeline(randomGroups(random), _ -> {}));
+    var _ = cluster.awaitCommits();
+    // In the common lane, the second pipeline would wait for the first one's Commit.
+    cluster.pausedGroup = 3;
+    sendPipeline(List.of(3, 2, 2, 2, 2, 2, 2, 2), _ -> {});
+    cluster.pass(5);
+    sendPipeline(
+        List.of(1, 2, 2, 2, 2, 2, 2, 2),
+        millis -> require(millis < 20, "pipelines stay together after a group was slow"));
+    cluster.pass(200);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+  }
+
+  /** Cold servers on busy cores answer like this. */
+  private void unevenLatenciesDoNotScatterPipelines() {
+    Random random = new Random(1);
+    cluster.delayMillis = _ -> random.nextInt(200);
+    int[] prepares = {0};
+    cluster.onCommand = (step, _) -> prepares[0] += step.hasPrepare() ? 1 : 0;
+    for (int round = 0; round < 3; round++) {
+      for (int i = 0; i < 3 * FULL_COMMIT; i++) {
+        sendPipeline(randomGroups(random), _ -> {});
+      }
+      var _ = cluster.awaitCommits();
+    }
+    require(prepares[0] <= 2 * 9 * FULL_COMMIT, prepares[0] + " Prepares for 576 pipelines");
+  }
+
+  private static List<Integer> randomGroups(Random random) {
+    return random.ints(PIPELINE_LENGTH, 1, GROUPS + 1).boxed().toList();
+  }
+
+  private void sendPipeline(List<Integer> groups, LongConsumer onAnswer) {
+    cluster.send(groups.stream().map(id -> "SET " + cluster.keyIn(id) + " 0").toList(), onAnswer);
+  }
+
+  private void aLoadBesideSmallRequestsKeepsLongCommits() {
+    PausableCluster loaded = new PausableCluster(PausableCluster.ONE_LOOP_SEED, /* groups= */ 3);
+    // These requests are late, so the bulk windows shrink as far as they can.
+    loaded.latencyMillis = 30;
+    for (int i = 0; i < 30; i++) {
+      loaded.send(List.of("SET " + loaded.keyIn(1 + i % 3) + " 0"), _ -> {});
+      var _ = loaded.awaitCommits();
+    }
+    loaded.send(IntStream.range(0, 1_024).mapToObj(i -> "SET load" + i + " 0").toList(), _ -> {});
+    int commits = loaded.awaitCommits();
+    require(commits == 4, "a load beside small requests took " + commits + " commits");
   }
 
   private void oneConnectionFillsLongCommits() {

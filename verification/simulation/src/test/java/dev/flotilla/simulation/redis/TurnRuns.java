@@ -19,6 +19,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 
 /** A scripted run for each rule by which balancers that write the same keys take turns. */
 public final class TurnRuns {
@@ -34,7 +35,11 @@ public final class TurnRuns {
           TurnRuns::oneConflictStartsNoTurns,
           TurnRuns::sharedCommitsReleaseTheirLocksWithinTheirTurn,
           run -> run.aLockedKeyHoldsUpNoTurn(/* pipelined= */ 2),
-          run -> run.aLockedKeyHoldsUpNoTurn(/* pipelined= */ 200));
+          run -> run.aLockedKeyHoldsUpNoTurn(/* pipelined= */ 200),
+          TurnRuns::turnsBesideAnotherBalancerLastHalfAMinute,
+          TurnRuns::aTurnTakesThePipelinesOfAllConnections,
+          TurnRuns::aTurnAwaitsTheReturningPipelines,
+          TurnRuns::aPausedGroupDelaysNoOtherPipelineOfTheCommonLane);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -73,7 +78,7 @@ public final class TurnRuns {
     overwrite(30);
     require(cluster.commits() == 30, cluster.commits() + " commits for 30 pipelines");
     require(prepares == 30 * (GROUPS - 1), prepares + " Prepares for 30 pipelines");
-    require(queries <= 30 * 8, queries + " queries for 30 turns");
+    require(queries <= 30 * 9, queries + " queries for 30 turns");
     require(IntStream.of(answered).allMatch(count -> count >= 9), "a balancer was overtaken");
 
     cluster.pass(4_100);
@@ -89,6 +94,72 @@ public final class TurnRuns {
     queries = 0;
     var _ = timeOfPipeline(keys);
     require(queries == 0, "turns outlast the conflicts");
+  }
+
+  private void turnsBesideAnotherBalancerLastHalfAMinute() {
+    startTurns();
+    long startNanos = cluster.now();
+    Query other = Query.newBuilder().setTurn(Turn.newBuilder().setTicket(1)).build();
+    do {
+      send(StepRequest.of(other, 0, false));
+      queries = 0;
+      var _ = timeOfPipeline(keys.subList(0, GROUPS));
+      require(cluster.now() - startNanos < 32_000 * MILLI, "turns outlast the conflicts");
+    } while (queries > 1);
+    require(cluster.now() - startNanos > 28_000 * MILLI, "turns end although others take them");
+  }
+
+  /** The pipelines arrive one by one, and too few have a key in common to form one lane. */
+  private void aTurnTakesThePipelinesOfAllConnections() {
+    startTurns();
+    cluster.latencyMillis = 20;
+    sendPipelinesOneByOne(32);
+    int commits = cluster.awaitCommits();
+    require(commits <= 2, commits + " commits for the pipelines of two turns");
+  }
+
+  private void aTurnAwaitsTheReturningPipelines() {
+    startTurns();
+    cluster.latencyMillis = 20;
+    boolean[] isAnswered = {false};
+    sendPipelinesOneByOne(1);
+    cluster.pass(10);
+    IntStream.range(0, 16).forEach(i -> cluster.send(newPipeline(i), _ -> isAnswered[0] = true));
+    cluster.pass(70);
+    sendPipelinesOneByOne(8);
+    cluster.base.runUntil("the second turn ends", () -> isAnswered[0]);
+    cluster.forgetCommits();
+    sendPipelinesOneByOne(12);
+    int commits = cluster.awaitCommits();
+    require(commits == 1, commits + " commits for the waiting and the returning pipelines");
+  }
+
+  private void aPausedGroupDelaysNoOtherPipelineOfTheCommonLane() {
+    startTurns();
+    cluster.pausedGroup = groupOfQueue();
+    List<String> beside =
+        Stream.generate(this::newKeysBesideQueue).limit(8).flatMap(List::stream).toList();
+    cluster.send(sets(keys.subList(0, 16)), _ -> {});
+    cluster.send(sets(beside), cluster::checkDelay);
+    cluster.send(sets(keys.subList(16, 32)), _ -> {});
+    cluster.pass(300);
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+  }
+
+  private void sendPipelinesOneByOne(int count) {
+    for (int i = 0; i < count; i++) {
+      cluster.send(newPipeline(i), _ -> {});
+      cluster.pass(1);
+    }
+  }
+
+  /** Returns SETs of new keys in two of the three groups. */
+  private List<String> newPipeline(int number) {
+    return sets(
+        IntStream.range(0, 16)
+            .mapToObj(i -> cluster.keyIn(1 + (number + i % 2) % GROUPS))
+            .toList());
   }
 
   private void aQueueThatStandsStillIsNotAwaited() {
