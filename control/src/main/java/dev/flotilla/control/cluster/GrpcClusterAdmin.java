@@ -173,10 +173,10 @@ public final class GrpcClusterAdmin implements ClusterAdmin, AutoCloseable {
   public CompletableFuture<Boolean> recordAccessRecovery(String address, Deadline deadline) {
     RecordAccessRecoveryRequest request = RecordAccessRecoveryRequest.getDefaultInstance();
     return call(
-        address,
-        deadline,
-        new Call<RecordAccessRecoveryReply>(),
-        (stub, call) -> stub.recordAccessRecovery(request, call))
+            address,
+            deadline,
+            new Call<RecordAccessRecoveryReply>(),
+            (stub, call) -> stub.recordAccessRecovery(request, call))
         .thenApply(call -> call.failureReason().isEmpty());
   }
 

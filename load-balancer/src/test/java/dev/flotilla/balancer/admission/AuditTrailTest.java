@@ -152,8 +152,8 @@ final class AuditTrailTest {
     }
     long kept = written.stream().filter(line -> line.contains("\"operation\"")).count();
     Awaitility.await()
-        .until(() ->
-            written.stream().anyMatch(line -> line.contains("left out: " + (10_000 - kept))));
+        .until(
+            () -> written.stream().anyMatch(line -> line.contains("left out: " + (10_000 - kept))));
   }
 
   @Test

@@ -2,8 +2,6 @@ package dev.flotilla.redis.batch;
 
 import dev.flotilla.client.routing.CallOptions;
 import dev.flotilla.client.routing.request.GroupAnswer;
-import dev.flotilla.client.routing.request.KvAnswer.Failed;
-import dev.flotilla.client.routing.request.KvAnswer.FailureCode;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.level.Levels;
@@ -50,6 +48,7 @@ final class CommitTurns {
   /** A turn renews its ticket well within the ticket's lifetime. */
   private static final long RENEWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
+  private static final int QUEUE_SLOT = 0;
   private static final int QUERIES_PER_TURN = 10;
   private static final long MIN_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
   private static final long CHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
@@ -87,7 +86,10 @@ final class CommitTurns {
 
   boolean areTaken() {
     long now = context.nanoTime();
-    return now - untilNanos < 0 && now - lastRivalNanos < ALONE_NANOS && arePossible();
+    return now - untilNanos < 0
+        && now - lastRivalNanos < ALONE_NANOS
+        && arePossible()
+        && context.router.liveness().isLive(context.router.slots().groupOf(QUEUE_SLOT));
   }
 
   /** Between sites, the queries of a turn would take as long as the commits. */
@@ -124,14 +126,6 @@ final class CommitTurns {
         ask(ticket);
       }
     }
-    member.batch().onAwaitingPrepares(() -> withdraw(ticket, member));
-  }
-
-  /** An interrupted commit would only send its Prepares in order to abort. */
-  private void withdraw(Ticket ticket, Member member) {
-    if (ticket == waiting && ticket.members.remove(member)) {
-      member.answer().complete(Failed.notApplied(0, 0, FailureCode.OVERLOADED, "a group is late"));
-    }
   }
 
   /** Ends a wait or a turn that is stuck, and renews the ticket of any other turn. */
@@ -142,7 +136,8 @@ final class CommitTurns {
     long now = context.nanoTime();
     long ageNanos = now - ticket.sinceNanos;
     boolean isStuck =
-        ageNanos >= MAX_TURN_NANOS || (ageNanos > 2 * usualTurnNanos && !context.router.liveness().lateGroups().isEmpty());
+        ageNanos >= MAX_TURN_NANOS
+            || (ageNanos > 2 * usualTurnNanos && !context.router.liveness().lateGroups().isEmpty());
     if (isStuck && ticket == waiting) {
       begin(ticket);
     } else if (isStuck) {
@@ -209,12 +204,10 @@ final class CommitTurns {
     if (ticket.ahead < Long.MAX_VALUE) {
       lastRivalNanos = now;
     }
-    if (!ticket.members.isEmpty()) {
-      usualTurnNanos += (now - ticket.sinceNanos - usualTurnNanos) / 4;
-      if (ticket.members.stream().noneMatch(member -> member.batch().metLock)) {
-        // The conflicts that started the turns have also shortened the commits.
-        context.commitSizing.forgetConflicts(now);
-      }
+    usualTurnNanos += (now - ticket.sinceNanos - usualTurnNanos) / 4;
+    if (ticket.members.stream().noneMatch(member -> member.batch().metLock)) {
+      // The conflicts that started the turns have also shortened the commits.
+      context.commitSizing.forgetConflicts(now);
     }
     // A query that overtook the last one would leave the ticket in the queue until it expires.
     var _ =
@@ -229,7 +222,7 @@ final class CommitTurns {
   private CompletableFuture<GroupAnswer> query(Turn.Builder turn) {
     Query query = Query.newBuilder().setTurn(turn).build();
     return context.router.executeStep(
-        StepRequest.of(query, /* slot= */ 0, /* largeAnswer= */ false),
+        StepRequest.of(query, QUEUE_SLOT, /* largeAnswer= */ false),
         new CallOptions(MAX_TURN_NANOS, null));
   }
 

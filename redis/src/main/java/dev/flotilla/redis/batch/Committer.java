@@ -57,7 +57,9 @@ public final class Committer {
    * is that they all depend on one primary group, which some of them may not need.
    */
   boolean belongsInCommonLane(JobBatch batch) {
-    if (batch.isInCommonLane() || !isPipeline(batch) || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS) {
+    if (batch.isInCommonLane()
+        || !isPipeline(batch)
+        || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS) {
       return false;
     }
     BitSet apart = sharing.groupsApart();
@@ -66,7 +68,9 @@ public final class Committer {
             ? turns.preventConflicts() || batch.anyJob(job -> job.source.hadStalledBatch)
             : apart.intersects(groupsOf(batch));
     // A commit within one group takes one log entry, and no locks.
-    return (batch.hasStalled() || isSlow) && groupsOf(batch).cardinality() > 1 && !context.hasDownGroup();
+    return (batch.hasStalled() || isSlow)
+        && groupsOf(batch).cardinality() > 1
+        && !context.hasDownGroup();
   }
 
   private static boolean isPipeline(JobBatch batch) {
@@ -99,7 +103,8 @@ public final class Committer {
     boolean hadMetLock = batch.metLock;
     batch.lockedCommits += hadMetLock ? 1 : 0;
     boolean mayTakeTurn = isUnconditional(plan) && batch.lockedCommits < MAX_LOCKED_TURNS;
-    boolean sharesAgain = batch.sharesCommit && !batch.hasSharedAgain && !hadMetLock && isPipeline(batch);
+    boolean sharesAgain =
+        batch.sharesCommit && !batch.hasSharedAgain && !hadMetLock && isPipeline(batch);
     batch.hasSharedAgain |= sharesAgain;
     batch.commitStartNanos = context.nanoTime();
     batch.metLock = false;

@@ -1,6 +1,7 @@
 package dev.flotilla.simulation.redis;
 
 import dev.flotilla.raft.fsm.StateMachine;
+import dev.flotilla.redis.resp.Reply;
 import dev.flotilla.simulation.world.Violation;
 import dev.flotilla.simulation.world.World;
 import java.util.ArrayList;
@@ -18,6 +19,9 @@ import java.util.stream.IntStream;
  *
  * <p>The MSET's keys must always be equal, which shows that all groups order the writes alike. No
  * key may have the value of a write that an acknowledged one has followed.
+ *
+ * <p>Short pipelines on new keys run beside them, which the contention moves to the common lane.
+ * Each sets its keys twice, and the second values must win.
  */
 final class OverlappingWriters {
   private static final String RULE = "all groups order overlapping writes alike, and in real time";
@@ -39,6 +43,8 @@ final class OverlappingWriters {
   private final List<Write> writes = new ArrayList<>();
   private final List<SimulatedRedisPort> busy = new ArrayList<>();
   private boolean isReading;
+  private int shortPipelines;
+  private int runningShortPipelines;
 
   OverlappingWriters(World world, SplittableRandom random, List<SimulatedRedisPort> ports) {
     this.world = world;
@@ -47,11 +53,14 @@ final class OverlappingWriters {
   }
 
   boolean isIdle() {
-    return busy.isEmpty() && !isReading;
+    return busy.isEmpty() && !isReading && runningShortPipelines == 0;
   }
 
   void begin() {
     ports.stream().filter(port -> Collections.frequency(busy, port) < CLIENTS).forEach(this::write);
+    if (runningShortPipelines < 2 * CLIENTS) {
+      ports.forEach(this::writeShortPipeline);
+    }
     if (!isReading && random.nextInt(4) == 0) {
       read(ports.get(random.nextInt(ports.size())));
     }
@@ -77,6 +86,34 @@ final class OverlappingWriters {
                 write.acknowledgedNanos = world.timeline().nowNanos();
               }
             });
+  }
+
+  private void writeShortPipeline(SimulatedRedisPort port) {
+    String prefix = "overlap:short" + shortPipelines++ + ":";
+    List<String> keys = IntStream.range(0, SETS / 2).mapToObj(i -> prefix + i).toList();
+    List<String> lines = new ArrayList<>();
+    lines.add("MSET " + String.join(" old ", keys) + " old");
+    keys.forEach(key -> lines.add("SET " + key + " new"));
+    runningShortPipelines++;
+    port.connect()
+        .send(
+            lines,
+            replies -> {
+              if (replies.stream().map(RedisText::of).filter("OK"::equals).count() < lines.size()) {
+                runningShortPipelines--;
+                return;
+              }
+              port.connect()
+                  .send(List.of("MGET " + String.join(" ", keys)), this::checkShortPipeline);
+            });
+  }
+
+  private void checkShortPipeline(List<Reply> replies) {
+    runningShortPipelines--;
+    String text = replies.isEmpty() ? "" : RedisText.of(replies.getFirst());
+    if (text.startsWith("[") && !text.equals(Collections.nCopies(SETS / 2, "new").toString())) {
+      throw new Violation(RULE, "an acknowledged pipeline has left " + text);
+    }
   }
 
   private void read(SimulatedRedisPort port) {

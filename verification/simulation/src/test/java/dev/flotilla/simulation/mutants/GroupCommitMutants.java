@@ -115,12 +115,12 @@ final class GroupCommitMutants {
             .edit("Committer", "? turns.preventConflicts() ||", "?"),
         of("stalled-pipelines-scatter", Focus.BATCHING_RULES, "a storm of retries feeds itself")
             .edit("Committer", "batch.hasStalled() ||", ""),
+        of("slow-pipelines-alone", Focus.BATCHING_RULES, "pipelines that trickle in commit alone")
+            .edit("Committer", "job.source.hadStalledBatch", "false"),
         of("turns-half-full", Focus.TURN_RULES, "a balancer's pipelines commit in two halves")
             .edit("Lanes", "isCommon ? batchJobs : returningClients", "returningClients"),
         of("common-batch-awaits-pause", Focus.TURN_RULES, "a pause holds up the whole common lane")
             .edit("LaneBatch", "|| (isInCommonLane() && !unaffected.isEmpty())", ""),
-        of("interrupted-awaits-turn", Focus.TURN_RULES, "a batch splits only after its turn")
-            .edit("CommitTurns", "ticket == waiting && ticket.members.remove(member)", "false"),
         of("slow-group-scatters", Focus.BATCHING_RULES, "pipelines of a slow group commit alone")
             .edit("Committer", "apart.intersects(groupsOf(batch))", "false"),
         of("bystanders-scatter", Focus.BATCHING_RULES, "one slow Prepare ends others' sharing")

@@ -43,7 +43,9 @@ public final class BatchingRuns {
           BatchingRuns::aPipelineOnOneKeyYieldsToSmallRequests,
           BatchingRuns::aSlowGroupDoesNotScatterPipelines,
           BatchingRuns::unevenLatenciesDoNotScatterPipelines,
-          BatchingRuns::aLoadBesideSmallRequestsKeepsLongCommits);
+          BatchingRuns::aLoadBesideSmallRequestsKeepsLongCommits,
+          BatchingRuns::aFastCommitOfTheCommonLaneEndsIt,
+          BatchingRuns::aStalledConnectionJoinsTheCommonLaneAtOnce);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -220,20 +222,60 @@ public final class BatchingRuns {
       int commits = cluster.awaitCommits();
       require(commits <= 8, commits + " commits beside a slow group");
     }
+  }
 
-    cluster.delayMillis = _ -> 0;
+  private void aFastCommitOfTheCommonLaneEndsIt() {
+    Random random = new Random(1);
+    cluster.delayMillis = request -> request.getGroup() == 2 || request.getGroup() == 3 ? 90 : 0;
     IntStream.range(0, FULL_COMMIT).forEach(_ -> sendPipeline(randomGroups(random), _ -> {}));
     var _ = cluster.awaitCommits();
-    // In the common lane, the second pipeline would wait for the first one's Commit.
-    cluster.pausedGroup = 3;
-    sendPipeline(List.of(3, 2, 2, 2, 2, 2, 2, 2), _ -> {});
-    cluster.pass(5);
-    sendPipeline(
-        List.of(1, 2, 2, 2, 2, 2, 2, 2),
-        millis -> require(millis < 20, "pipelines stay together after a group was slow"));
-    cluster.pass(200);
-    cluster.resume();
+    cluster.pass(300);
+    // These form a batch behind a slow one, and are too many to share a commit.
+    sendPipeline(twoGroups(1, 2), _ -> {});
+    cluster.pass(10);
+    IntStream.range(0, 16).forEach(i -> sendPipeline(twoGroups(1, 2 + i % 2), _ -> {}));
+    cluster.pass(10);
+    cluster.delayMillis = _ -> 0;
     var _ = cluster.awaitCommits();
+
+    cluster.latencyMillis = 15;
+    LongConsumer onAnswer = millis -> require(millis < 50, "a pipeline waited for another");
+    sendPipeline(twoGroups(2, 4), onAnswer);
+    cluster.pass(2);
+    sendPipeline(twoGroups(3, 5), onAnswer);
+    expectCommits(2, "after two groups were slow");
+  }
+
+  /** Each pipeline follows its own last answer, and so would find no other to share with. */
+  private void aStalledConnectionJoinsTheCommonLaneAtOnce() {
+    cluster.latencyMillis = 70;
+    // The groups' usual latency follows, so that none of them is late.
+    for (int i = 0; i < 12; i++) {
+      sendPipeline(twoGroups(1, 2), _ -> {});
+      var _ = cluster.awaitCommits();
+    }
+    int[] running = {0};
+    for (int i = 0; i < 12; i++) {
+      running[0]++;
+      repeatPipeline(cluster.base.port.connectLongLived(false), 4, () -> running[0]--);
+      cluster.pass(10);
+    }
+    cluster.base.runUntil("all pipelines are answered", () -> running[0] == 0);
+    require(cluster.commits() <= 24, cluster.commits() + " commits for 48 slow pipelines");
+  }
+
+  private void repeatPipeline(SimulatedRedisPort.Connection link, int times, Runnable onEnd) {
+    if (times == 0) {
+      onEnd.run();
+      return;
+    }
+    List<String> lines =
+        twoGroups(1, 2).stream().map(id -> "SET " + cluster.keyIn(id) + " 0").toList();
+    link.send(lines, lines.size(), 0, _ -> repeatPipeline(link, times - 1, onEnd));
+  }
+
+  private static List<Integer> twoGroups(int first, int second) {
+    return IntStream.range(0, PIPELINE_LENGTH).mapToObj(i -> i % 2 == 0 ? first : second).toList();
   }
 
   /** Cold servers on busy cores answer like this. */
@@ -248,7 +290,7 @@ public final class BatchingRuns {
       }
       var _ = cluster.awaitCommits();
     }
-    require(prepares[0] <= 2 * 9 * FULL_COMMIT, prepares[0] + " Prepares for 576 pipelines");
+    require(prepares[0] <= 800, prepares[0] + " Prepares for 576 pipelines");
   }
 
   private static List<Integer> randomGroups(Random random) {

@@ -136,12 +136,15 @@ public final class TurnRuns {
 
   private void aPausedGroupDelaysNoOtherPipelineOfTheCommonLane() {
     startTurns();
-    cluster.pausedGroup = groupOfQueue();
     List<String> beside =
         Stream.generate(this::newKeysBesideQueue).limit(8).flatMap(List::stream).toList();
-    cluster.send(sets(keys.subList(0, 16)), _ -> {});
+    List<String> affected = new ArrayList<>(newKeysBesideQueue());
+    affected.addAll(keys.subList(0, 14));
+    // The two pipelines wait behind this one, and then form one batch.
+    cluster.send(newPipeline(0), _ -> cluster.pausedGroup = groupOfQueue());
+    cluster.pass(3);
+    cluster.send(sets(affected), _ -> {});
     cluster.send(sets(beside), cluster::checkDelay);
-    cluster.send(sets(keys.subList(16, 32)), _ -> {});
     cluster.pass(300);
     cluster.resume();
     var _ = cluster.awaitCommits();
