@@ -2,6 +2,7 @@ package dev.flotilla.client.connection;
 
 import dev.flotilla.common.link.RoundTrip;
 import dev.flotilla.common.net.Backoff;
+import java.util.Arrays;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -12,8 +13,17 @@ import java.util.concurrent.TimeUnit;
  * <p>Only the connection's event loop updates the state, and any thread may read the estimate.
  */
 final class Pings {
-  /** The samples needed before a long round trip is trusted, because a new process is slow. */
+  /**
+   * A long round trip is trusted once so many samples in a row are close to the shortest. Distance
+   * gives even samples, but a new or busy process does not. Mistaken for distance, its delay would
+   * turn off the batching that ends an overload.
+   */
   private static final int WARM_UP_PINGS = 4;
+
+  private static final double CLOSE_FACTOR = 1.25;
+
+  /** After so many samples, the shortest is trusted even on a link with much jitter. */
+  private static final int MAX_WARM_UP_PINGS = 64;
 
   /** The interval after the first samples. It doubles, as the process may still be warming up. */
   private static final long FIRST_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
@@ -21,7 +31,9 @@ final class Pings {
   private static final int MAX_DOUBLINGS = 8;
 
   private final RoundTrip roundTrip = new RoundTrip();
-  private int replyCount;
+  private final long[] lastSamples = new long[WARM_UP_PINGS];
+  private int warmUpReplies;
+  private int doublings;
 
   /**
    * Whether a sample has shown the node to be in the same data centre. Slow samples do not clear
@@ -49,7 +61,7 @@ final class Pings {
 
   /** Returns whether more samples are needed, so the next ping should not wait for a request. */
   boolean isWarmingUp() {
-    return replyCount > 0 && roundTripNanos == 0;
+    return warmUpReplies > 0 && roundTripNanos == 0;
   }
 
   void onSent(long nowNanos) {
@@ -62,18 +74,27 @@ final class Pings {
       return;
     }
     roundTrip.add(nowNanos, nowNanos - sentNanos);
-    replyCount = Math.min(replyCount + 1, WARM_UP_PINGS + MAX_DOUBLINGS);
+    if (roundTripNanos == 0) {
+      lastSamples[warmUpReplies++ % WARM_UP_PINGS] = nowNanos - sentNanos;
+    }
     // The WAN round-trip time is 0 for a link that is fast enough to be within one data centre.
     boolean looksNear = roundTrip.wanRttNanos() == 0;
     // Only the current sample proves that the node is near; older ones may predate a reconnect.
     isNear |= RoundTrip.wanRtt(nowNanos - sentNanos) == 0;
-    if (isNear || replyCount >= WARM_UP_PINGS || roundTripNanos != 0) {
+    if (isNear || roundTripNanos != 0 || hasWarmedUp()) {
       roundTripNanos = isNear && !looksNear ? roundTripNanos : roundTrip.nanos();
-      long pause =
-          Backoff.doubled(FIRST_INTERVAL_NANOS, RoundTrip.PERIOD_NANOS, replyCount - WARM_UP_PINGS);
+      long pause = Backoff.doubled(FIRST_INTERVAL_NANOS, RoundTrip.PERIOD_NANOS, doublings);
+      doublings = Math.min(doublings + 1, MAX_DOUBLINGS);
       dueNanos = nowNanos + (isNear ? RoundTrip.PERIOD_NANOS : pause);
     }
     inFlight = false;
+  }
+
+  private boolean hasWarmedUp() {
+    return warmUpReplies >= MAX_WARM_UP_PINGS
+        || (warmUpReplies >= WARM_UP_PINGS
+            && Arrays.stream(lastSamples)
+                .allMatch(each -> each <= CLOSE_FACTOR * roundTrip.nanos()));
   }
 
   /** Forgets the outstanding ping, whose reply cannot arrive after a reconnect. */

@@ -48,6 +48,32 @@ class PingsTest {
   }
 
   @Test
+  void aNodeThatIsBusyFromTheStartIsNotTakenForAFarOne() {
+    for (int millis : new int[] {300, 80, 450, 120, 30, 200, 35, 90, 14, 160, 60, 22}) {
+      assertThat(ping(millis)).isZero();
+      assertThat(pings.roundTripNanos()).isZero();
+    }
+    ping(3);
+
+    assertThat(pings.roundTripNanos()).isEqualTo(3 * MILLIS);
+  }
+
+  @Test
+  void aFarNodeIsKnownOnceItsSamplesAreEvenOrVeryMany() {
+    LongStream.of(900, 400, 160, 155, 150, 170).forEach(this::ping);
+    assertThat(pings.roundTripNanos()).isEqualTo(150 * MILLIS);
+
+    Pings jittery = new Pings(now);
+    for (int i = 0; i < 64; i++) {
+      assertThat(jittery.roundTripNanos()).isZero();
+      jittery.onSent(now);
+      now += (i % 2 == 0 ? 40 : 90) * MILLIS;
+      jittery.onReply(now);
+    }
+    assertThat(jittery.roundTripNanos()).isEqualTo(40 * MILLIS);
+  }
+
+  @Test
   void aNearNodeThatGetsBusyStaysNearWhileItsStreamLasts() {
     ping(1);
     for (int i = 0; i < 10; i++) {
