@@ -86,10 +86,13 @@ final class CommitTurns {
 
   boolean areTaken() {
     long now = context.nanoTime();
-    return now - untilNanos < 0
-        && now - lastRivalNanos < ALONE_NANOS
-        && arePossible()
-        && context.router.liveness().isLive(context.router.slots().groupOf(QUEUE_SLOT));
+    return now - untilNanos < 0 && now - lastRivalNanos < ALONE_NANOS && arePossible();
+  }
+
+  /** Returns whether a commit would wait for a late group that it needs only for the queue. */
+  boolean wouldDelay(Member member) {
+    int group = context.router.slots().groupOf(QUEUE_SLOT);
+    return !member.needs(group) && !context.router.liveness().isLive(group);
   }
 
   /** Between sites, the queries of a turn would take as long as the commits. */

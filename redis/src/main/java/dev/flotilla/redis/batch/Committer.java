@@ -57,20 +57,24 @@ public final class Committer {
    * is that they all depend on one primary group, which some of them may not need.
    */
   boolean belongsInCommonLane(JobBatch batch) {
+    // Bulk work would make the small pipelines wait for its admission.
     if (batch.isInCommonLane()
         || !isPipeline(batch)
-        || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS) {
+        || batch.anyJob(Job::isBulk)
+        || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS
+        || context.router.wanRttNanos() > 0) {
       return false;
     }
     BitSet apart = sharing.groupsApart();
     boolean isSlow =
         apart.isEmpty()
-            ? turns.preventConflicts() || batch.anyJob(job -> job.source.hadStalledBatch)
+            ? batch.anyJob(job -> job.source.hadStalledBatch)
             : apart.intersects(groupsOf(batch));
+    boolean contends =
+        (batch.metLock || turns.preventConflicts())
+            && context.router.liveness().lateGroups().isEmpty();
     // A commit within one group takes one log entry, and no locks.
-    return (batch.hasStalled() || isSlow)
-        && groupsOf(batch).cardinality() > 1
-        && !context.hasDownGroup();
+    return (isSlow || contends) && groupsOf(batch).cardinality() > 1 && !context.hasDownGroup();
   }
 
   private static boolean isPipeline(JobBatch batch) {
@@ -126,7 +130,7 @@ public final class Committer {
       if (wantsTurn) {
         SharedCommit.Member member = SharedCommit.Member.of(context, batch, plan, hasHotKey);
         // A commit within one group takes no locks.
-        batch.takesTurn = member.groups().cardinality() > 1;
+        batch.takesTurn = member.groups().cardinality() > 1 && !turns.wouldDelay(member);
         if (batch.takesTurn) {
           batch.onAwaitingTurn(CommitTurns.MAX_TURN_NANOS);
           turns.add(member);

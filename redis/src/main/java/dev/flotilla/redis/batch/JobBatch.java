@@ -206,9 +206,6 @@ public abstract class JobBatch implements RetryPolicy {
 
   protected abstract boolean hasEnded();
 
-  /** Returns whether the batch has taken so long that its lane proceeds without it. */
-  protected abstract boolean hasStalled();
-
   /**
    * Moves the jobs into one new batch per classifier value. Returns an empty list, and changes
    * nothing, if all values are equal.

@@ -24,7 +24,7 @@ import java.util.function.Supplier;
  *   <li>Every batch needs the transaction's primary group, because a Commit that was sent there
  *       cannot be withdrawn. For the same reason, a batch with a hot key keeps its own primary.
  *   <li>If another group refuses or is slow to prepare, the transaction aborts, and each batch
- *       retries alone.
+ *       retries alone. A pipeline may share once more.
  *   <li>Until that group answers quickly again, and while any group is late, its batches share only
  *       with batches that need exactly the same groups. Pipelines that need it become one batch.
  * </ol>

@@ -267,7 +267,7 @@ final class LaneBatch extends JobBatch {
     deadline.timer.enter(LatencyPhase.QUEUED, now);
 
     lane().activeBatches -= blocked == null ? 1 : 0;
-    finished.forEach(job -> job.source.hadStalledBatch = hasStalled());
+    finished.forEach(job -> job.source.hadStalledBatch = blocked != null);
     context.commitSizing.recordDuration(finished.size(), deadline.ageNanos(now));
     // Briefly delay the next batch, so that these clients' next commands can join it.
     lanes.linger(lane(), lanes.release(finished), finished.size(), deadline.ageNanos(now));
@@ -296,11 +296,6 @@ final class LaneBatch extends JobBatch {
   }
 
   // ---- stalls and splits ----
-
-  @Override
-  protected boolean hasStalled() {
-    return blocked != null;
-  }
 
   /** Marks the batch as stalled once it has taken too long, so that the lane can proceed. */
   void checkForStall() {

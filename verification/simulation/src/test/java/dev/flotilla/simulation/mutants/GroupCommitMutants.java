@@ -112,9 +112,9 @@ final class GroupCommitMutants {
         of("turns-while-alone", Focus.TURN_RULES, "a lone balancer keeps asking for turns")
             .edit("CommitTurns", "now - lastRivalNanos < ALONE_NANOS", "true"),
         of("turns-of-few-pipelines", Focus.TURN_RULES, "most pipelines wait behind a turn's lanes")
-            .edit("Committer", "? turns.preventConflicts() ||", "?"),
-        of("stalled-pipelines-scatter", Focus.BATCHING_RULES, "a storm of retries feeds itself")
-            .edit("Committer", "batch.hasStalled() ||", ""),
+            .edit("Committer", "metLock || turns.preventConflicts()", "metLock"),
+        of("one-lock-scatters", Focus.BATCHING_RULES, "a shared commit's pipelines retry alone")
+            .edit("Committer", "(batch.metLock || turns", "(turns"),
         of("slow-pipelines-alone", Focus.BATCHING_RULES, "pipelines that trickle in commit alone")
             .edit("Committer", "job.source.hadStalledBatch", "false"),
         of("turns-half-full", Focus.TURN_RULES, "a balancer's pipelines commit in two halves")
@@ -252,6 +252,6 @@ final class GroupCommitMutants {
   }
 
   private static Mutant of(String name, Focus focus, String what) {
-    return Mutant.of(name, "group commit", what).in(focus).within(21);
+    return Mutant.of(name, "group commit", what).in(focus).within(22);
   }
 }

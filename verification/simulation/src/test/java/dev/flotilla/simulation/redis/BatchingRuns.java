@@ -45,7 +45,8 @@ public final class BatchingRuns {
           BatchingRuns::unevenLatenciesDoNotScatterPipelines,
           BatchingRuns::aLoadBesideSmallRequestsKeepsLongCommits,
           BatchingRuns::aFastCommitOfTheCommonLaneEndsIt,
-          BatchingRuns::aStalledConnectionJoinsTheCommonLaneAtOnce);
+          BatchingRuns::aStalledConnectionJoinsTheCommonLaneAtOnce,
+          BatchingRuns::oneLockDoesNotScatterPipelines);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -143,22 +144,33 @@ public final class BatchingRuns {
   }
 
   private void aLongBatchThatMeetsALockIsDivided() {
-    sendWhileHotKeyIsLocked(_ -> hotKey);
+    sendWhileHotKeyIsLocked(PIPELINE_LENGTH, _ -> hotKey);
     expectCommits(4, "after a conflict");
     cluster.pass(4_000);
     expectCommitsOfLongBatch(1, "long after a conflict");
   }
 
   private void aSharedCommitThatMeetsALockShortensTheNext() {
-    sendWhileHotKeyIsLocked(i -> i == 0 ? hotKey : cluster.keyIn(1));
+    // Longer pipelines would retry as one batch.
+    sendWhileHotKeyIsLocked(/* length= */ 7, i -> i == 0 ? hotKey : cluster.keyIn(1));
     var _ = cluster.awaitCommits();
     expectCommitsOfLongBatch(4, "after a shared commit's conflict");
   }
 
-  private void sendWhileHotKeyIsLocked(IntFunction<String> lastKey) {
+  /** They are too few to count as contention. */
+  private void oneLockDoesNotScatterPipelines() {
+    cluster.lockUntilResume(hotKey, /* primaryGroup= */ GROUPS);
+    sendPipelines(WRITERS, i -> i == 0 ? hotKey : cluster.keyIn(1));
+    cluster.pass(10);
+    cluster.resume();
+    int commits = cluster.awaitCommits();
+    require(commits < WRITERS / 2, commits + " commits after one lock");
+  }
+
+  private void sendWhileHotKeyIsLocked(int length, IntFunction<String> lastKey) {
     forgetSmallRequests();
     cluster.lockUntilResume(hotKey, /* primaryGroup= */ GROUPS);
-    sendPipelines(FULL_COMMIT, lastKey);
+    sendPipelines(FULL_COMMIT, length, lastKey);
     cluster.pass(15);
     cluster.resume();
     // The Commits that precede the holder's Resolve are rejected, and do not count.
@@ -290,7 +302,7 @@ public final class BatchingRuns {
       }
       var _ = cluster.awaitCommits();
     }
-    require(prepares[0] <= 800, prepares[0] + " Prepares for 576 pipelines");
+    require(prepares[0] <= 2 * 9 * FULL_COMMIT, prepares[0] + " Prepares for 576 pipelines");
   }
 
   private static List<Integer> randomGroups(Random random) {
