@@ -333,10 +333,10 @@ final class LogDamageTest {
     syncedEntries(1, 1, 9);
     disk.kill();
     disk.flipBit(FIRST, FIRST_SYNC + 50, 1);
-    List<String> names = Logs.segments(disk);
+    List<String> names = disk.list("wal");
     byte[] content = disk.content(FIRST);
     assertThatThrownBy(() -> Logs.open(disk)).isInstanceOf(LogDamagedException.class);
-    assertThat(Logs.segments(disk)).isEqualTo(names);
+    assertThat(disk.list("wal")).isEqualTo(names);
     assertThat(disk.content(FIRST)).isEqualTo(content);
     disk.flipBit(FIRST, FIRST_SYNC + 50, 1);
     assertThat(recovered(1)).isEqualTo(describe(entries(1, 9, 1)));

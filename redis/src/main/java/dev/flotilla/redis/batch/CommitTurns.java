@@ -39,7 +39,7 @@ final class CommitTurns {
   /** Turns end this long after the last conflict, to find out whether they are still needed. */
   private static final long PERIOD_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** They end sooner if no other balancer has been ahead in the queue for this long. */
+  /** Turns end sooner if no other balancer has been ahead in the queue for this long. */
   private static final long ALONE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /** The limit of a turn, and of a wait during which the queue does not advance. */

@@ -157,7 +157,7 @@ public final class BatchingRuns {
     expectCommitsOfLongBatch(4, "after a shared commit's conflict");
   }
 
-  /** They are too few to count as contention. */
+  /** These pipelines are too few to count as contention. */
   private void oneLockDoesNotScatterPipelines() {
     cluster.lockUntilResume(hotKey, /* primaryGroup= */ GROUPS);
     sendPipelines(WRITERS, i -> i == 0 ? hotKey : cluster.keyIn(1));
