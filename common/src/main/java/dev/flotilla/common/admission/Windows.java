@@ -3,7 +3,7 @@ package dev.flotilla.common.admission;
 import dev.flotilla.common.admission.Demand.Kind;
 import dev.flotilla.common.admission.WindowSize.Load;
 import dev.flotilla.common.liveness.Liveness;
-import java.util.ArrayList;
+import dev.flotilla.common.liveness.PerGroup;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
@@ -21,7 +21,7 @@ final class Windows {
   private record Group(List<Window> windows, Load smallLoad) {}
 
   private final Liveness liveness;
-  private final List<Group> groups = new ArrayList<>();
+  private final PerGroup<Group> groups = new PerGroup<>(this::createGroup);
   private final Load smallLoad = new Load();
   private long intervalStartNanos;
 
@@ -32,23 +32,26 @@ final class Windows {
     this.liveness = liveness;
     this.intervalStartNanos = liveness.nanoTime();
     this.lastSmallNanos = intervalStartNanos - Window.IDLE_NANOS;
+    // Work whose groups are unknown must find a window that has followed the small requests.
+    var unused = groups.of(0);
+  }
+
+  private Group createGroup(int id) {
+    return new Group(
+        Stream.of(Kind.values())
+            .map(kind -> new Window(kind, id, liveness, intervalStartNanos))
+            .toList(),
+        new Load());
   }
 
   Window of(int group, Kind kind) {
-    while (groups.size() <= group) {
-      int id = groups.size();
-      List<Window> windows =
-          Stream.of(Kind.values())
-              .map(each -> new Window(each, id, liveness, intervalStartNanos))
-              .toList();
-      groups.add(new Group(windows, new Load()));
-    }
-    return groups.get(group).windows.get(kind.ordinal());
+    return groups.of(group).windows.get(kind.ordinal());
   }
 
+  /** Visits the windows of the groups that were in use when the call began. */
   void forEach(Consumer<Window> action) {
-    for (int group = 0; group < groups.size(); group++) {
-      groups.get(group).windows.forEach(action);
+    for (Group group : groups.values()) {
+      group.windows.forEach(action);
     }
   }
 
@@ -70,7 +73,7 @@ final class Windows {
       long ownNanos = Math.max(0, latencyNanos - 2 * (slowestNanos - roundNanos(place)));
       window.recordLatency(ownNanos, unloadedNanos);
       if (window.kind != Kind.BULK) {
-        groups.get(window.group).smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
+        groups.of(window.group).smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
         smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
       }
       if (!ticket.isOverdue) {
@@ -94,7 +97,7 @@ final class Windows {
     if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS) {
       return;
     }
-    for (Group group : groups) {
+    for (Group group : groups.values()) {
       double small = (group.smallLoad.isEmpty() ? smallLoad : group.smallLoad).mean();
       group.windows.forEach(each -> each.adjust(each.kind == Kind.BULK ? small : 0, nowNanos));
       group.smallLoad.clear();

@@ -135,12 +135,14 @@ public final class GroupLiveness {
     }
   }
 
+  final int id;
   private final LongSupplier nanoTime;
   private final Requests reads;
   private final Requests writes;
   private volatile long lastAnswerNanos;
 
-  GroupLiveness(LongSupplier nanoTime, long createdNanos) {
+  GroupLiveness(int id, LongSupplier nanoTime, long createdNanos) {
+    this.id = id;
     this.nanoTime = nanoTime;
     this.reads = new Requests(createdNanos);
     this.writes = new Requests(createdNanos);

@@ -1,36 +1,22 @@
 package dev.flotilla.common.liveness;
 
 import dev.flotilla.common.liveness.GroupLiveness.State;
-import java.util.Arrays;
 import java.util.BitSet;
 import java.util.function.LongSupplier;
 
 /** The {@link GroupLiveness} of all groups, by their ids. Thread-safe. */
 public final class Liveness {
   private final LongSupplier nanoTime;
-  private final long createdNanos;
-
-  /** The array is replaced when it grows, so that readers need no lock. */
-  @SuppressWarnings("VolatileArrayField")
-  private volatile GroupLiveness[] groups = new GroupLiveness[0];
+  private final PerGroup<GroupLiveness> groups;
 
   public Liveness(LongSupplier nanoTime) {
     this.nanoTime = nanoTime;
-    this.createdNanos = nanoTime.getAsLong();
+    long createdNanos = nanoTime.getAsLong();
+    this.groups = new PerGroup<>(group -> new GroupLiveness(group, nanoTime, createdNanos));
   }
 
   public GroupLiveness of(int group) {
-    GroupLiveness[] known = groups;
-    return group < known.length ? known[group] : add(group);
-  }
-
-  private synchronized GroupLiveness add(int group) {
-    GroupLiveness[] grown = Arrays.copyOf(groups, Math.max(groups.length, group + 1));
-    for (int id = groups.length; id < grown.length; id++) {
-      grown[id] = new GroupLiveness(nanoTime, createdNanos);
-    }
-    groups = grown;
-    return grown[group];
+    return groups.of(group);
   }
 
   public boolean isLive(int group) {
@@ -61,10 +47,11 @@ public final class Liveness {
   /** Returns the groups that are late or down. */
   public BitSet lateGroups() {
     long now = nanoTime();
-    GroupLiveness[] known = groups;
     BitSet late = new BitSet(0);
-    for (int group = 0; group < known.length; group++) {
-      late.set(group, known[group].stateAt(now) != State.LIVE);
+    for (GroupLiveness group : groups.values()) {
+      if (group.stateAt(now) != State.LIVE) {
+        late.set(group.id);
+      }
     }
     return late;
   }

@@ -9,7 +9,7 @@ final class SilentGroupMutants {
   static List<Mutant> all() {
     return List.of(
         hotKey("silence-unnoticed", "a lane waits for a silent group")
-            .edit("Liveness", "known[group].stateAt(now) != State.LIVE", "false"),
+            .edit("Liveness", "group.stateAt(now) != State.LIVE", "false"),
         hotKey("prepares-not-interrupted", "a whole batch awaits a silent group's Prepare")
             .edit("TxnDeadline", "retryPolicy.onAwaitingPrepares(() -> all.complete(null));", ""),
         hotKey("reads-not-interrupted", "a whole batch awaits a silent group's records")
