@@ -7,6 +7,7 @@ import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
 import dev.flotilla.kv.state.Messages;
+import dev.flotilla.kv.txn.CommitTurnQueue;
 import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.JournalRecord;
 import dev.flotilla.proto.kv.v1.ReadJournal;
@@ -18,6 +19,9 @@ import java.util.function.BooleanSupplier;
  * Serves the roll calls with which a balancer keeps its read cache current. A response contains the
  * changed keys from the {@link InvalidationLog}, and the records that the balancer has requested.
  * The balancer itself confirms that this replica is the leader.
+ *
+ * <p>The requests to the {@link CommitTurnQueue} are roll calls too, so that a turn passes to the
+ * next balancer without waiting for the log or for the thread that applies it.
  */
 final class InvalidationLogQueries {
   /** The largest cacheable value. A larger one would evict many others from a balancer's cache. */
@@ -37,6 +41,7 @@ final class InvalidationLogQueries {
   private final KvState state;
   private final RecordStore records;
   private final BooleanSupplier readsAreSlow;
+  private final CommitTurnQueue turns = new CommitTurnQueue();
 
   InvalidationLogQueries(KvState state, RecordStore records, BooleanSupplier readsAreSlow) {
     this.readsAreSlow = readsAreSlow;
@@ -50,11 +55,15 @@ final class InvalidationLogQueries {
 
   /**
    * Serves the request if the log has reached the Raft index {@code minIndex} and no record must be
-   * read, or returns empty. May be called from any thread.
+   * read, or returns empty. A turn is always served. May be called from any thread.
    */
-  Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
+  Optional<byte[]> tryServe(byte[] bytes, long minIndex, long groupMillis) {
     ReadJournal request =
         bytes.length > MAX_CURSOR_BYTES ? null : Messages.parse(ReadJournal.parser(), bytes);
+    if (request != null && request.hasTurn()) {
+      int ahead = turns.execute(request.getTurn(), groupMillis);
+      return Optional.of(JournalPage.newBuilder().setTicketsAhead(ahead).build().toByteArray());
+    }
     JournalPage.Builder page =
         request == null || request.getKeysCount() > 0 || request.getServedHashesCount() > 0
             ? null

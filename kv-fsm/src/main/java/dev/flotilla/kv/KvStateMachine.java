@@ -350,8 +350,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   /** Answers from any thread, or returns empty if that is slow or the index is not yet applied. */
   @Override
-  public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
-    return rollCalls.tryServe(request, minIndex);
+  public Optional<byte[]> tryRollCall(byte[] request, long minIndex, long groupMillis) {
+    return rollCalls.tryServe(request, minIndex, groupMillis);
   }
 
   @Override

@@ -13,7 +13,6 @@ import dev.flotilla.kv.record.DataRecord;
 import dev.flotilla.kv.record.KeyCodec;
 import dev.flotilla.kv.record.KeyLock;
 import dev.flotilla.kv.record.RecordStore;
-import dev.flotilla.kv.txn.CommitTurnQueue;
 import dev.flotilla.kv.txn.TxnQueries;
 import dev.flotilla.proto.kv.v1.DueKeyPage;
 import dev.flotilla.proto.kv.v1.Get;
@@ -48,7 +47,6 @@ final class QueryExecutor {
   private final QuotaSteps quotas;
 
   private final CountQueries counts;
-  private final CommitTurnQueue turns = new CommitTurnQueue();
 
   QueryExecutor(
       KvEngine engine,
@@ -96,10 +94,6 @@ final class QueryExecutor {
       case PROBE_RANGE ->
           result(state, Status.STATUS_OK, nowMillis)
               .setEvaluated(new RangeSteps(state, records).probe(query.getProbeRange(), nowMillis))
-              .build();
-      case TURN ->
-          result(state, Status.STATUS_OK, nowMillis)
-              .setEvaluated(turns.execute(query.getTurn(), nowMillis))
               .build();
       case DUE_KEYS -> dueKeys(query.getDueKeys(), nowMillis);
       // Storage quota queries have a separate message type, so the bytes are parsed again.

@@ -94,6 +94,8 @@ final class TxnAttempt {
   /** Whether a Commit may have taken effect, or still may, without its answer being known. */
   private boolean inDoubt;
 
+  private int immediateRetriesLeft;
+
   /** The locks in this attempt's commit decision, once the primary has returned the result. */
   private List<SlotLock> committedLocks = List.of();
 
@@ -122,6 +124,7 @@ final class TxnAttempt {
     this.secondaryParts = parts.subList(1, parts.size());
     this.startNanos = router.now();
     this.results = new TxnResults(plan);
+    this.immediateRetriesLeft = deadline.immediateRetries();
   }
 
   /**
@@ -185,6 +188,7 @@ final class TxnAttempt {
     KvAnswer fault = null;
     Failed blocked = null;
     boolean waits = true;
+    boolean repeatsAtOnce = false;
     for (int i = 0; i < parts.size(); i++) {
       TxnPart part = parts.get(i);
       if (mayHaveLocked(answers.get(i))) {
@@ -200,6 +204,9 @@ final class TxnAttempt {
         locks.addAll(answer.result().getLocksList());
       } else if (answer.result().hasFailedOp()) {
         recordFailure(answer.result());
+      } else if (retriesAtOnce(part, answer)) {
+        refused.add(part);
+        repeatsAtOnce = true;
       } else if (retryReason != null) {
         refused.add(part);
         blocked = recordConflict(answer, retryReason);
@@ -218,7 +225,11 @@ final class TxnAttempt {
     if (fault != null) {
       return end(fault);
     }
-    return blocked == null ? commit() : waitOrGiveUp(waits, blocked, () -> prepare(refused));
+    immediateRetriesLeft -= repeatsAtOnce ? 1 : 0;
+    if (blocked != null) {
+      return waitOrGiveUp(waits, blocked, () -> prepare(refused));
+    }
+    return repeatsAtOnce ? prepare(refused) : commit();
   }
 
   private boolean mayHaveLocked(GroupAnswer answer) {
@@ -298,6 +309,10 @@ final class TxnAttempt {
   private CompletableFuture<Result> onCommitted(StepAnswer answer) {
     CommandResult result = answer.result();
     RetryReason retryReason = answer.retryReason();
+    if (retriesAtOnce(primaryPart, answer)) {
+      immediateRetriesLeft--;
+      return commit();
+    }
     if (retryReason != null) {
       return waitOrGiveUp(
           mayWait(primaryPart, answer), recordConflict(answer, retryReason), this::commit);
@@ -328,6 +343,13 @@ final class TxnAttempt {
 
   // ---- lock conflicts and slot migrations ----
 
+  /** The limit on these retries rules out deadlock, as wait-die does for the others. */
+  private boolean retriesAtOnce(TxnPart part, StepAnswer answer) {
+    return immediateRetriesLeft > 0
+        && answer.retryReason() == RetryReason.KEY_LOCKED
+        && !part.spansGroups(router.slots());
+  }
+
   private Failed recordConflict(StepAnswer refused, RetryReason retryReason) {
     coordinator.ballots.observe(refused.result().getLocked().getAttempt().getBallot());
     deadline.recordRejection(refused, retryReason);
@@ -335,8 +357,8 @@ final class TxnAttempt {
   }
 
   /**
-   * Returns whether to keep the locks and retry the step. Only the older of two conflicting
-   * transactions waits (wait-die), which prevents deadlock.
+   * Returns whether to keep the locks and retry the step after a back-off. Only the older of two
+   * conflicting transactions waits (wait-die), which prevents deadlock.
    */
   private boolean mayWait(TxnPart part, StepAnswer refused) {
     // If a move has split the part's keys between groups, a new attempt must regroup them.

@@ -106,6 +106,10 @@ final class TxnDeadline {
     return true;
   }
 
+  int immediateRetries() {
+    return retryPolicy.immediateRetries();
+  }
+
   /** The retry policy decides until a Commit is in doubt, and after that only the deadline. */
   boolean mayRetry() {
     return inDoubt || retryPolicy.mayRetry(/* inDoubt= */ false);

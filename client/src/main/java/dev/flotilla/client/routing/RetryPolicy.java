@@ -38,6 +38,14 @@ public interface RetryPolicy {
   default void onLocked(ByteString key) {}
 
   /**
+   * Returns how often an attempt repeats a step at once because of a lock that is probably being
+   * released. It keeps its own locks meanwhile, whatever its age, and reports no {@link #onLocked}.
+   */
+  default int immediateRetries() {
+    return 0;
+  }
+
+  /**
    * Returns whether each step of a transaction gets the whole timeout. Otherwise a Commit after a
    * slow Prepare or a wait for a lock may have too little time left, and its outcome be unknown.
    */

@@ -90,9 +90,6 @@ public enum QueryOperation implements Operation<Query> {
   /** Asks whether it is a good time to take a range lock. */
   PROBE_RANGE("probe_range", /* singleKey= */ false),
 
-  /** Waits for a balancer's turn to commit, or ends it. */
-  TURN("turn", /* singleKey= */ false),
-
   /** A missing operation, or an operation of a later version. */
   UNKNOWN("unknown", /* singleKey= */ false);
 
@@ -117,7 +114,6 @@ public enum QueryOperation implements Operation<Query> {
       case COUNT -> COUNT;
       case DUE_KEYS -> DUE_KEYS;
       case PROBE_RANGE -> PROBE_RANGE;
-      case TURN -> TURN;
       case OP_NOT_SET -> UNKNOWN;
     };
   }

@@ -1,7 +1,5 @@
 package dev.flotilla.kv.txn;
 
-import dev.flotilla.proto.kv.v1.CommandResult;
-import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.proto.kv.v1.Turn;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -10,7 +8,7 @@ import java.util.Map;
 /**
  * The queue in which balancers take turns to commit writes that would abort each other. The first
  * ticket has the turn. The queue is not replicated, and no log entry's result depends on it, so a
- * ticket that is lost costs at most a conflict.
+ * ticket that is lost costs at most a conflict. Thread-safe.
  */
 public final class CommitTurnQueue {
   /** A ticket ends this long after its last query, because its balancer may have died. */
@@ -22,14 +20,13 @@ public final class CommitTurnQueue {
   private final Map<Long, Long> tickets = new LinkedHashMap<>();
 
   /** Returns the count of the tickets ahead. A ticket that finds no room does not wait. */
-  public CommandResult execute(Turn turn, long nowMillis) {
+  public synchronized int execute(Turn turn, long nowMillis) {
     tickets.values().removeIf(askedMillis -> nowMillis - askedMillis >= LIFETIME_MILLIS);
     if (turn.getEnds()) {
       tickets.remove(turn.getTicket());
     } else if (tickets.size() < MAX_TICKETS || tickets.containsKey(turn.getTicket())) {
       tickets.put(turn.getTicket(), nowMillis);
     }
-    int ahead = Math.max(0, List.copyOf(tickets.keySet()).indexOf(turn.getTicket()));
-    return CommandResult.newBuilder().setStatus(Status.STATUS_OK).setNumber(ahead).build();
+    return Math.max(0, List.copyOf(tickets.keySet()).indexOf(turn.getTicket()));
   }
 }

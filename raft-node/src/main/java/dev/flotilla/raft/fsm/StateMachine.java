@@ -82,9 +82,12 @@ public interface StateMachine extends AutoCloseable {
 
   /**
    * Answers a roll call from any thread, if that can be done quickly and the state has applied
-   * {@code minIndex}. If the result is empty, the node falls back to {@link #rollCall}.
+   * {@code minIndex} or is not needed. If the result is empty, the node falls back to {@link
+   * #rollCall}.
+   *
+   * @param groupMillis the group's time, which no quorum has confirmed
    */
-  default Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
+  default Optional<byte[]> tryRollCall(byte[] request, long minIndex, long groupMillis) {
     return Optional.empty();
   }
 

@@ -159,7 +159,8 @@ public final class RollCallResponder {
    */
   private void answerAsLeader(ClientCall call, Reply.Builder reply, long commitIndex) {
     Optional<byte[]> result =
-        stateMachine.machine.tryRollCall(call.body().toByteArray(), commitIndex);
+        stateMachine.machine.tryRollCall(
+            call.body().toByteArray(), commitIndex, clock.publishedMillis());
     // Read the time afterwards, so that it is no earlier than the state in the result.
     reply.setGroupMillis(clock.publishedMillis());
     reply.setAheadMillis(clock.publishedAheadMillis(level.getAsInt()));

@@ -5,7 +5,6 @@ import dev.flotilla.client.routing.request.GroupAnswer;
 import dev.flotilla.client.routing.request.StepAnswer;
 import dev.flotilla.client.routing.request.StepRequest;
 import dev.flotilla.common.level.Levels;
-import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.Turn;
 import dev.flotilla.redis.batch.SharedCommit.Member;
 import java.util.ArrayList;
@@ -26,8 +25,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Turns are advisory. The commits lock their keys as always, so a balancer may stop waiting or
  * end its turn at any time, and does so while a group is late. A commit that still meets a lock
- * gives up at once and joins the next turn, because its retries would abort the other balancers'
- * turns. The model {@code commits.pml} checks these rules. Confined to the engine loop.
+ * after a few immediate retries gives up and joins the next turn, because more retries would abort
+ * the other balancers' turns. The model {@code commits.pml} checks these rules. Confined to the
+ * engine loop.
  */
 final class CommitTurns {
   /** Turns start once this share of the recently written keys was in commits that met a lock. */
@@ -47,6 +47,9 @@ final class CommitTurns {
 
   /** A turn renews its ticket well within the ticket's lifetime. */
   private static final long RENEWAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
+
+  /** Enough for a Prepare, a Commit and a Resolve that began just before the turn. */
+  static final int IMMEDIATE_RETRIES = 3;
 
   private static final int QUEUE_SLOT = 0;
   private static final int QUERIES_PER_TURN = 10;
@@ -102,7 +105,7 @@ final class CommitTurns {
 
   /** Returns whether a commit that meets a lock will get a turn next. */
   boolean preventConflicts() {
-    return conflictShare > CONTENDED_SHARE && arePossible();
+    return (conflictShare > CONTENDED_SHARE && arePossible()) || areTaken();
   }
 
   /** Records the end of a commit of unconditional writes. */
@@ -111,8 +114,10 @@ final class CommitTurns {
       double weight = (double) Math.min(keys, CommitSizing.MIN_COMMANDS) / AVERAGED_KEYS;
       conflictShare += weight * ((metLock ? 1 : 0) - conflictShare);
     }
+    if (metLock) {
+      lastRivalNanos = context.nanoTime(); // Within the period, one conflict resumes the turns.
+    }
     if (metLock && conflictShare > CONTENDED_SHARE) {
-      lastRivalNanos = context.nanoTime();
       untilNanos = context.nanoTime() + PERIOD_NANOS;
       conflictShare = 1; // The first conflict after this period starts the next.
     }
@@ -223,10 +228,8 @@ final class CommitTurns {
   }
 
   private CompletableFuture<GroupAnswer> query(Turn.Builder turn) {
-    Query query = Query.newBuilder().setTurn(turn).build();
     return context.router.executeStep(
-        StepRequest.of(query, QUEUE_SLOT, /* largeAnswer= */ false),
-        new CallOptions(MAX_TURN_NANOS, null));
+        StepRequest.of(turn.build(), QUEUE_SLOT), new CallOptions(MAX_TURN_NANOS, null));
   }
 
   private void onLoopAfter(CompletableFuture<?> future, Runnable step) {

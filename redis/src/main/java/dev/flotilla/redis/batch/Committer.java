@@ -57,9 +57,14 @@ public final class Committer {
    * is that they all depend on one primary group, which some of them may not need.
    */
   boolean belongsInCommonLane(JobBatch batch) {
+    if (batch.isInCommonLane()) {
+      // Two batches of one lane mostly have keys in common, and would abort each other.
+      return batch.mayRejoinLane()
+          && isPipeline(batch)
+          && context.router.liveness().lateGroups().isEmpty();
+    }
     // Bulk work would make the small pipelines wait for its admission.
-    if (batch.isInCommonLane()
-        || !isPipeline(batch)
+    if (!isPipeline(batch)
         || batch.anyJob(Job::isBulk)
         || keysOf(batch) > SharedCommit.MAX_MEMBER_OPS
         || context.router.wanRttNanos() > 0) {
@@ -154,7 +159,9 @@ public final class Committer {
     if (isUnconditional(plan)) {
       turns.recordCommit(plan.ops().size(), batch.metLock, batch.takesTurn);
     }
-    batch.reliesOnTurns = false; // The next attempt's reads wait for locks as always.
+    // The next attempt's reads wait for locks as always.
+    batch.reliesOnTurns = false;
+    batch.takesTurn = false;
   }
 
   private static boolean isUnconditional(CommitPlan plan) {

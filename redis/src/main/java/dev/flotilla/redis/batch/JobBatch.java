@@ -53,7 +53,7 @@ public abstract class JobBatch implements RetryPolicy {
   int lockedCommits;
 
   /** Whether the latest commit waits for a {@linkplain CommitTurns turn}, or has had one. */
-  boolean takesTurn;
+  volatile boolean takesTurn;
 
   /** Whether a lock that the latest commit meets leads to a turn, not to a shorter retry. */
   volatile boolean reliesOnTurns;
@@ -81,9 +81,20 @@ public abstract class JobBatch implements RetryPolicy {
     }
   }
 
+  /** Returns whether a lock has rejected any of the batch's commits. */
+  protected final boolean hasMetLock() {
+    return metLock || lockedCommits > 0;
+  }
+
   /** Returns whether the commit has met a lock, and gives up in order to wait for a turn. */
   protected final boolean yieldsToTurns() {
     return metLock && reliesOnTurns;
+  }
+
+  /** The locks that a turn meets are mostly those that the previous turn is releasing. */
+  @Override
+  public final int immediateRetries() {
+    return takesTurn ? CommitTurns.IMMEDIATE_RETRIES : 0;
   }
 
   /** Ends the attempt's wait for records or Prepares. A Commit that has been sent goes on. */
@@ -169,6 +180,13 @@ public abstract class JobBatch implements RetryPolicy {
   protected abstract void joinCommonLane();
 
   protected abstract boolean isInCommonLane();
+
+  /**
+   * Returns whether the batch runs beside others of its lane, and may return its jobs to that lane.
+   * A job returns only once, because its next batch has a new deadline. It never does after a lock
+   * or a failure, which would then hold up the lane's other jobs too.
+   */
+  protected abstract boolean mayRejoinLane();
 
   /**
    * Moves the jobs of these woken commands to the front of the batch, and returns whether the batch

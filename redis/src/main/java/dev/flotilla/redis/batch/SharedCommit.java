@@ -288,6 +288,11 @@ final class SharedCommit implements RetryPolicy {
   }
 
   @Override
+  public int immediateRetries() {
+    return members.getFirst().batch.immediateRetries();
+  }
+
+  @Override
   public boolean delaysResolve() {
     return delaysResolve;
   }

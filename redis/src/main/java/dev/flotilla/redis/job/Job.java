@@ -113,6 +113,9 @@ public final class Job implements Waiter.Run {
   /** How often a failure has split this job off from the blocked commands of its batch. */
   public int waiterSplits;
 
+  /** Whether a batch of the common lane must not return this job to that lane. */
+  public boolean staysApart;
+
   /**
    * Whether the job is a probe: a trial run that only determines whether its command would block,
    * and discards any writes.

@@ -182,7 +182,16 @@ final class LaneBatch extends JobBatch {
   }
 
   @Override
+  protected boolean mayRejoinLane() {
+    return (blocked != null || lane().activeBatches > 1)
+        && !hasMetLock()
+        && !anyJob(job -> job.staysApart);
+  }
+
+  @Override
   protected void joinCommonLane() {
+    boolean rejoins = isInCommonLane();
+    jobs.forEach(job -> job.staysApart |= rejoins);
     returnAllJobs();
     lanes.mergeWithCommon(lane());
   }
@@ -478,10 +487,10 @@ final class LaneBatch extends JobBatch {
     if (anyJob(job -> job.waiter != null)) {
       jobs.forEach(job -> job.waiterSplits++);
     }
-    return partition(classifier);
+    return partition(classifier, /* staysApart= */ true);
   }
 
-  private List<JobBatch> partition(Function<JobSource, Object> classifier) {
+  private List<JobBatch> partition(Function<JobSource, Object> classifier, boolean staysApart) {
     Map<Object, List<Job>> partitions = new LinkedHashMap<>();
     for (Job job : jobs) {
       partitions.computeIfAbsent(classifier.apply(job.source), _ -> new ArrayList<>()).add(job);
@@ -489,6 +498,7 @@ final class LaneBatch extends JobBatch {
     if (partitions.size() < 2) {
       return List.of();
     }
+    jobs.forEach(job -> job.staysApart |= staysApart);
     setJobs(List.of());
     long now = context.nanoTime();
     return partitions.values().stream()
@@ -501,7 +511,7 @@ final class LaneBatch extends JobBatch {
   protected List<JobBatch> splitIfStalled() {
     Set<JobSource> free = unaffected;
     unaffected = Set.of();
-    return free.isEmpty() ? List.of() : partition(free::contains);
+    return free.isEmpty() ? List.of() : partition(free::contains, hasMetLock());
   }
 
   @Override

@@ -24,6 +24,9 @@ public final class Op {
   /** A transaction without writes. */
   public static final Op SNAPSHOT = new Op("snapshot", /* isWrite= */ false);
 
+  /** A request to the queue in which balancers take turns to commit. */
+  static final Op TURN = new Op("turn", /* isWrite= */ false);
+
   // Encoded requests that are forwarded unparsed. Only the control plane sends them.
   static final Op RAW_COMMAND = new Op("raw_command", /* isWrite= */ true);
   static final Op RAW_QUERY = new Op("raw_query", /* isWrite= */ false);

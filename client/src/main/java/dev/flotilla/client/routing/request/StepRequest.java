@@ -6,13 +6,17 @@ import dev.flotilla.client.routing.CallOptions.CallerIdentity;
 import dev.flotilla.common.operation.CommandOperation;
 import dev.flotilla.common.operation.QueryOperation;
 import dev.flotilla.common.task.BackgroundKind;
+import dev.flotilla.proto.client.v1.ReadConsistency;
 import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.CommandResult;
+import dev.flotilla.proto.kv.v1.JournalPage;
 import dev.flotilla.proto.kv.v1.Query;
 import dev.flotilla.proto.kv.v1.QueryResult;
+import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.proto.kv.v1.Snapshot;
 import dev.flotilla.proto.kv.v1.Status;
+import dev.flotilla.proto.kv.v1.Turn;
 import java.io.IOException;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -48,6 +52,16 @@ public record StepRequest(
         Op.of(QueryOperation.of(query)), slot, query.toByteString(), largeAnswer, null);
   }
 
+  /** The result's {@code number} is the count of the tickets ahead. */
+  public static StepRequest of(Turn turn, int slot) {
+    ByteString rollCall = ReadJournal.newBuilder().setTurn(turn).build().toByteString();
+    return new StepRequest(Op.TURN, slot, rollCall, /* largeAnswer= */ false, null);
+  }
+
+  public boolean isTurn() {
+    return op.equals(Op.TURN);
+  }
+
   public StepRequest withBackground(@Nullable BackgroundKind kind) {
     return new StepRequest(op, slot, body, largeAnswer, kind);
   }
@@ -73,14 +87,27 @@ public record StepRequest(
   }
 
   @Override
+  public ReadConsistency wireConsistency() {
+    return isTurn()
+        ? ReadConsistency.READ_CONSISTENCY_ROLL_CALL
+        : ReadConsistency.READ_CONSISTENCY_LINEARIZABLE;
+  }
+
+  @Override
   public ByteString encode(@Nullable CallerIdentity identity) {
     return body;
   }
 
   @Override
   public GroupAnswer decode(int group, Reply reply) throws IOException {
-    if (isWrite()) {
-      CommandResult result = CommandResult.parseFrom(reply.getResult());
+    if (isWrite() || isTurn()) {
+      CommandResult result =
+          isWrite()
+              ? CommandResult.parseFrom(reply.getResult())
+              : CommandResult.newBuilder()
+                  .setStatus(Status.STATUS_OK)
+                  .setNumber(JournalPage.parseFrom(reply.getResult()).getTicketsAhead())
+                  .build();
       return new StepAnswer(group, reply.getTerm(), result, List.of(), /* inDoubt= */ false);
     }
     QueryResult read = QueryResult.parseFrom(reply.getResult());

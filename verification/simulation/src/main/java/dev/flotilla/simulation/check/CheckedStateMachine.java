@@ -144,8 +144,8 @@ record CheckedStateMachine(
   }
 
   @Override
-  public Optional<byte[]> tryRollCall(byte[] request, long minIndex) {
-    return machine.tryRollCall(request, minIndex);
+  public Optional<byte[]> tryRollCall(byte[] request, long minIndex, long groupMillis) {
+    return machine.tryRollCall(request, minIndex, groupMillis);
   }
 
   /** Returns why the state machine cannot serve clients, or empty if it can. */

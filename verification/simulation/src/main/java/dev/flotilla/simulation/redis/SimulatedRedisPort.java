@@ -15,6 +15,7 @@ import dev.flotilla.memory.MemoryPlan;
 import dev.flotilla.memory.MemoryPool;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.redis.RedisCommands;
 import dev.flotilla.redis.command.CommandSpec;
 import dev.flotilla.redis.engine.RedisEngine;
@@ -216,9 +217,11 @@ final class SimulatedRedisPort {
   private void onLargeStep(StepRequest step) {
     if (step.isWrite()) {
       confirmations.onCommand(Protobufs.parse(Command.parser(), step.body()));
+    } else if (step.isTurn()) {
+      boolean ends = Protobufs.parse(ReadJournal.parser(), step.body()).getTurn().getEnds();
+      world.coverage().hitIf(ends, CoverageMark.TURN_ENDED);
     } else {
       Query query = Protobufs.parse(Query.parser(), step.body());
-      world.coverage().hitIf(query.getTurn().getEnds(), CoverageMark.TURN_ENDED);
       // Only the range lock of a single command has a pause factor.
       if (query.hasProbeRange() && query.getProbeRange().getPauseFactor() == 0) {
         confirmations.onStart(query.getProbeRange().getAttempt());

@@ -11,6 +11,7 @@ import dev.flotilla.proto.client.v1.ReplyBatch;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.client.v1.RequestBatch;
 import dev.flotilla.proto.client.v1.RequestOrBuilder;
+import dev.flotilla.proto.kv.v1.ReadJournal;
 import dev.flotilla.raft.ClientChannel;
 import java.util.List;
 import java.util.TreeMap;
@@ -82,7 +83,9 @@ final class BalancerLink implements NodeChannel {
       Consumer<Reply> onReply) {
     // Roll calls are logged only in runs that give every balancer a read cache.
     boolean isLogged =
-        consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL && world.hasReadCaches();
+        consistency == ReadConsistency.READ_CONSISTENCY_ROLL_CALL
+            && world.hasReadCaches()
+            && !Protobufs.parse(ReadJournal.parser(), query).hasTurn();
     sendThroughFilter(
         newRequest(group, background)
             .setQuery(query)

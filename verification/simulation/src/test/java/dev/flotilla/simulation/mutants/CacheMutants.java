@@ -136,11 +136,11 @@ final class CacheMutants {
         of("records-older-than-changes", Focus.BUSY_CACHES, "records are read when a call arrives")
             .edit(
                 "InvalidationLogQueries",
-                "Optional<byte[]> tryServe(byte[] bytes, long minIndex) {",
+                "Optional<byte[]> tryServe(byte[] bytes, long minIndex, long groupMillis) {",
                 """
                 private final java.util.Map<ByteString, JournalRecord> early =
                     new java.util.HashMap<>();
-                Optional<byte[]> tryServe(byte[] bytes, long minIndex) {
+                Optional<byte[]> tryServe(byte[] bytes, long minIndex, long groupMillis) {
                   Messages.parse(ReadJournal.parser(), bytes)
                       .getKeysList()
                       .forEach(key -> early.put(key, read(key)));

@@ -129,6 +129,17 @@ final class GroupCommitMutants {
             .edit("SharingPolicy", "if (!abortingGroups.isEmpty()) {", "if (false) {"),
         of("turns-after-one-conflict", Focus.TURN_RULES, "a rare conflict serializes all balancers")
             .edit("CommitTurns", "metLock && conflictShare > CONTENDED_SHARE", "metLock"),
+        of("turns-start-anew", Focus.TURN_RULES, "each return of a balancer costs many aborts")
+            .edit("CommitTurns", "if (metLock) {", "if (metLock && conflictShare > 0.4) {"),
+        of("turn-lost-to-resolve", Focus.TURN_RULES, "a turn aborts at the last one's locks")
+            .edit("JobBatch", "CommitTurns.IMMEDIATE_RETRIES", "0"),
+        of("turn-retries-forever", Focus.TURN_RULES, "a turn keeps its locks behind another lock")
+            .edit("TxnAttempt", "immediateRetriesLeft > 0", "deadline.immediateRetries() > 0"),
+        of(
+                "split-lane-stays-split",
+                Focus.TURN_RULES,
+                "batches of the common lane abort each other")
+            .edit("Committer", "batch.mayRejoinLane()", "false"),
         of("turns-stay-short", Focus.TURN_RULES, "the first conflicts shorten the commits of turns")
             .edit("CommitTurns", "context.commitSizing.forgetConflicts(now);", ""),
         scripted("shared-results-swapped", "a batch caches another key's revision")

@@ -27,8 +27,7 @@ final class OverloadMutants {
         of("pause-outlasts-deadline", Focus.ADMISSION_RULES, "an idle group refuses a request")
             .edit("AdmissionQueue", "window.pauseEndNanos = now;", ""),
         of("groups-share-a-window", Focus.ADMISSION_RULES, "a dead group delays the others")
-            .edit(
-                "Windows", "return groups.of(group).windows", "return groups.of(0).windows"),
+            .edit("Windows", "return groups.of(group).windows", "return groups.of(0).windows"),
         of("kinds-share-a-window", Focus.ADMISSION_RULES, "reads wait behind writes")
             .edit("Windows", "get(kind.ordinal())", "get(0)"),
         of("one-group-admits-all", Focus.ADMISSION_RULES, "a request starts at a full group")

@@ -12,7 +12,8 @@ import dev.flotilla.proto.client.v1.Reply;
 import dev.flotilla.proto.client.v1.Request;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.ReadJournal;
+import dev.flotilla.proto.kv.v1.Turn;
 import dev.flotilla.simulation.world.Protobufs;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
@@ -57,7 +58,7 @@ final class PausableCluster {
   ToLongFunction<Request> delayMillis = _ -> 0;
 
   /** Sees each query before it is sent or held back. */
-  Consumer<Query> onQuery = _ -> {};
+  Consumer<Turn> onTurn = _ -> {};
 
   private final SlotTable slots;
   private final List<Runnable> heldBack = new ArrayList<>();
@@ -81,12 +82,14 @@ final class PausableCluster {
       Request.Builder request, Consumer<Reply> onReply, Consumer<Consumer<Reply>> send) {
     Command command = Protobufs.parse(Command.parser(), request.getCommand());
     onCommand.accept(command, request.getGroup());
-    if (request.hasQuery()
-        && request.getConsistency() != ReadConsistency.READ_CONSISTENCY_ROLL_CALL) {
-      onQuery.accept(Protobufs.parse(Query.parser(), request.getQuery()));
-    }
     commits += command.hasCommit() ? 1 : 0;
     boolean isRollCall = request.getConsistency() == ReadConsistency.READ_CONSISTENCY_ROLL_CALL;
+    if (isRollCall) {
+      ReadJournal rollCall = Protobufs.parse(ReadJournal.parser(), request.getQuery());
+      if (rollCall.hasTurn()) {
+        onTurn.accept(rollCall.getTurn());
+      }
+    }
     reads += request.hasQuery() && !isRollCall ? 1 : 0;
     Consumer<Reply> delayed =
         reply -> base.port.process.after(latencyMillis * MILLI, () -> onReply.accept(reply));

@@ -10,7 +10,7 @@ import dev.flotilla.proto.kv.v1.Attempt;
 import dev.flotilla.proto.kv.v1.Command;
 import dev.flotilla.proto.kv.v1.Prepare;
 import dev.flotilla.proto.kv.v1.Put;
-import dev.flotilla.proto.kv.v1.Query;
+import dev.flotilla.proto.kv.v1.Resolve;
 import dev.flotilla.proto.kv.v1.Turn;
 import dev.flotilla.simulation.world.Violation;
 import java.util.ArrayList;
@@ -25,6 +25,8 @@ import java.util.stream.Stream;
 public final class TurnRuns {
   private static final int GROUPS = 3;
   private static final int KEYS = 300;
+  private static final StepRequest OTHERS_TICKET =
+      StepRequest.of(Turn.newBuilder().setTicket(1).build(), /* slot= */ 0);
 
   private static final List<Consumer<TurnRuns>> SCRIPTS =
       List.of(
@@ -39,7 +41,10 @@ public final class TurnRuns {
           TurnRuns::turnsBesideAnotherBalancerLastHalfAMinute,
           TurnRuns::aTurnTakesThePipelinesOfAllConnections,
           TurnRuns::aTurnAwaitsTheReturningPipelines,
-          TurnRuns::aPausedGroupDelaysNoOtherPipelineOfTheCommonLane);
+          TurnRuns::aPausedGroupDelaysNoOtherPipelineOfTheCommonLane,
+          TurnRuns::oneConflictResumesTheTurns,
+          TurnRuns::aTurnOutlastsALockThatIsBeingReleased,
+          TurnRuns::aStalledBatchRejoinsTheCommonLane);
 
   private final PausableCluster cluster =
       new PausableCluster(PausableCluster.ONE_LOOP_SEED, GROUPS);
@@ -57,7 +62,7 @@ public final class TurnRuns {
   private TurnRuns() {
     cluster.latencyMillis = 2;
     cluster.onCommand = (command, _) -> prepares += command.hasPrepare() ? 1 : 0;
-    cluster.onQuery = query -> queries += query.hasTurn() ? 1 : 0;
+    cluster.onTurn = _ -> queries++;
     cluster.pass(1_100); // Bulk work yields to the small requests of the last second.
   }
 
@@ -99,9 +104,8 @@ public final class TurnRuns {
   private void turnsBesideAnotherBalancerLastHalfAMinute() {
     startTurns();
     long startNanos = cluster.now();
-    Query other = Query.newBuilder().setTurn(Turn.newBuilder().setTicket(1)).build();
     do {
-      send(StepRequest.of(other, 0, false));
+      send(OTHERS_TICKET);
       queries = 0;
       var _ = timeOfPipeline(keys.subList(0, GROUPS));
       require(cluster.now() - startNanos < 32_000 * MILLI, "turns outlast the conflicts");
@@ -135,6 +139,13 @@ public final class TurnRuns {
   }
 
   private void aPausedGroupDelaysNoOtherPipelineOfTheCommonLane() {
+    var _ = splitCommonLaneByPause();
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+  }
+
+  /** Checks the delay of the pipeline that needs no paused group, and returns the other's keys. */
+  private List<String> splitCommonLaneByPause() {
     startTurns();
     List<String> beside =
         Stream.generate(this::newKeysBesideQueue).limit(8).flatMap(List::stream).toList();
@@ -146,8 +157,7 @@ public final class TurnRuns {
     cluster.send(sets(affected), _ -> {});
     cluster.send(sets(beside), cluster::checkDelay);
     cluster.pass(300);
-    cluster.resume();
-    var _ = cluster.awaitCommits();
+    return affected;
   }
 
   private void sendPipelinesOneByOne(int count) {
@@ -185,8 +195,7 @@ public final class TurnRuns {
 
   private void aDeadBalancersTicketExpires() {
     startTurns();
-    Query ticket = Query.newBuilder().setTurn(Turn.newBuilder().setTicket(1)).build();
-    send(StepRequest.of(ticket, 0, false));
+    send(OTHERS_TICKET);
     long blockedMillis = timeOfPipeline(keys.subList(0, GROUPS));
     long freeMillis = timeOfPipeline(keys.subList(0, GROUPS));
     require(
@@ -195,20 +204,59 @@ public final class TurnRuns {
   }
 
   private void oneConflictStartsNoTurns() {
+    causeOneConflict();
+    var _ = timeOfPipeline(keys);
+    require(queries == 0, "one conflict has started turns");
+  }
+
+  private void oneConflictResumesTheTurns() {
+    startTurns();
+    cluster.pass(4_100);
+    for (int i = 0; i < 30; i++) {
+      var _ = timeOfPipeline(keys);
+    }
+    require(queries == 0, "a lone balancer takes turns");
+    causeOneConflict();
+    var _ = timeOfPipeline(keys);
+    require(queries > 0, "a balancer that returns must cause many conflicts again");
+  }
+
+  private void causeOneConflict() {
     cluster.lockUntilResume(keys.get(1), /* primaryGroup= */ GROUPS);
     cluster.send(sets(keys), _ -> {});
     cluster.pass(20);
     cluster.resume();
     var _ = cluster.awaitCommits();
+  }
+
+  private void aTurnOutlastsALockThatIsBeingReleased() {
+    startTurns();
+    StepRequest release = lockSecondKey();
+    prepares = 0;
+    cluster.onCommand =
+        (command, _) -> {
+          if (command.hasPrepare() && ++prepares == GROUPS - 1) {
+            cluster.base.port.process.after(MILLI, () -> start(release));
+          }
+        };
     var _ = timeOfPipeline(keys);
-    require(queries == 0, "one conflict has started turns");
+    require(prepares == GROUPS, prepares + " Prepares, although only one group had a lock");
+  }
+
+  private void aStalledBatchRejoinsTheCommonLane() {
+    cluster.send(sets(splitCommonLaneByPause()), _ -> {});
+    cluster.pass(20);
+    prepares = 0;
+    cluster.resume();
+    var _ = cluster.awaitCommits();
+    require(prepares == GROUPS - 1, prepares + " Prepares for the pipelines that have waited");
   }
 
   private void sharedCommitsReleaseTheirLocksWithinTheirTurn() {
     startTurns();
     List<String> sent = new ArrayList<>();
     cluster.onCommand = (command, _) -> sent.add(command.hasResolve() ? "Resolve" : "other");
-    cluster.onQuery = query -> sent.add(query.getTurn().getEnds() ? "end" : "other");
+    cluster.onTurn = turn -> sent.add(turn.getEnds() ? "end" : "other");
     // A delayed Resolve for the queue's group would travel with the query that ends the turn.
     for (int i = 0; i < 8; i++) {
       cluster.send(sets(newKeysBesideQueue()), _ -> {});
@@ -221,11 +269,7 @@ public final class TurnRuns {
 
   private void aLockedKeyHoldsUpNoTurn(int pipelined) {
     startTurns();
-    Attempt.Builder abandoned = Attempt.newBuilder().setBallot(1L << 40);
-    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + keys.get(1)));
-    Prepare.Builder lock = Prepare.newBuilder().setAttempt(abandoned);
-    lock.getPartBuilder().addOpsBuilder().setPut(put);
-    send(StepRequest.of(Command.newBuilder().setPrepare(lock), Slots.of(put.getKey()), false));
+    var _ = lockSecondKey();
     cluster
         .base
         .port
@@ -239,10 +283,27 @@ public final class TurnRuns {
     require(queries == 0, "a batch behind a lock keeps taking turns");
   }
 
+  /** Locks the key for a transaction that never commits, and returns the step that releases it. */
+  private StepRequest lockSecondKey() {
+    Attempt.Builder abandoned = Attempt.newBuilder().setBallot(1L << 40);
+    Put.Builder put = Put.newBuilder().setKey(ByteString.copyFromUtf8("redis/0/" + keys.get(1)));
+    int slot = Slots.of(put.getKey());
+    Prepare.Builder lock = Prepare.newBuilder().setAttempt(abandoned);
+    lock.getPartBuilder().addOpsBuilder().setPut(put);
+    send(StepRequest.of(Command.newBuilder().setPrepare(lock), slot, false));
+    Resolve.Builder release = Resolve.newBuilder().setAttempt(abandoned);
+    release.addLocksBuilder().setSlot(slot);
+    return StepRequest.of(Command.newBuilder().setResolve(release), slot, false);
+  }
+
   private void send(StepRequest step) {
+    start(step);
+    cluster.pass(10);
+  }
+
+  private void start(StepRequest step) {
     var _ =
         cluster.base.port.process.router().executeStep(step, new CallOptions(1_000 * MILLI, null));
-    cluster.pass(10);
   }
 
   private void startTurns() {

@@ -80,7 +80,8 @@ proctype balancer(byte me) {
      :: skip
      fi;
 
-     /* The Prepares arrive in any order. An attempt that meets a lock drops its own. */
+     /* The Prepares arrive in any order. An attempt that meets a lock drops its own.
+        A bounded number of immediate retries is the same as a Prepare that arrives later. */
 retry:
      atomic {
        if :: first = 0 :: first = 1 fi;
