@@ -9,12 +9,11 @@ import org.jspecify.annotations.Nullable;
 
 /** Parses an inline command: whitespace-separated arguments, quoted as in redis-cli. */
 public final class InlineCommand {
-  private final ByteString line;
-  private final ByteArrayOutputStream argument = new ByteArrayOutputStream();
+  private final byte[] line;
   private int position;
 
   private InlineCommand(ByteString line) {
-    this.line = line;
+    this.line = line.toByteArray();
   }
 
   /**
@@ -27,12 +26,11 @@ public final class InlineCommand {
 
   private @Nullable List<ByteString> readArguments() {
     List<ByteString> arguments = new ArrayList<>();
-    while (position < line.size()) {
+    while (position < line.length) {
       if (isWhitespace(peek(0))) {
         position++;
-      } else if (readArgument()) {
-        arguments.add(ByteString.copyFrom(argument.toByteArray()));
-        argument.reset();
+      } else if (readArgument() instanceof ByteString argument) {
+        arguments.add(argument);
       } else {
         return null;
       }
@@ -40,19 +38,22 @@ public final class InlineCommand {
     return arguments;
   }
 
-  private boolean readArgument() {
+  private @Nullable ByteString readArgument() {
+    int start = position;
     while (!atEndOfArgument()) {
       int next = take();
       if (next == '"' || next == '\'') {
-        return readUntil(next) && atEndOfArgument();
+        ByteArrayOutputStream argument = new ByteArrayOutputStream();
+        argument.write(line, start, position - 1 - start);
+        boolean isClosed = readUntil(next, argument) && atEndOfArgument();
+        return isClosed ? ByteString.copyFrom(argument.toByteArray()) : null;
       }
-      argument.write(next);
     }
-    return true;
+    return ByteString.copyFrom(line, start, position - start);
   }
 
-  private boolean readUntil(int quote) {
-    while (position < line.size()) {
+  private boolean readUntil(int quote, ByteArrayOutputStream argument) {
+    while (position < line.length) {
       int next = take();
       if (next == quote) {
         return true;
@@ -79,7 +80,7 @@ public final class InlineCommand {
   }
 
   private boolean atEndOfArgument() {
-    return position == line.size() || isWhitespace(peek(0));
+    return position == line.length || isWhitespace(peek(0));
   }
 
   private static boolean isWhitespace(int character) {
@@ -88,10 +89,10 @@ public final class InlineCommand {
 
   /** Returns the byte at this offset from the current position, or -1 beyond the line's end. */
   private int peek(int ahead) {
-    return position + ahead < line.size() ? line.byteAt(position + ahead) & 0xff : -1;
+    return position + ahead < line.length ? line[position + ahead] & 0xff : -1;
   }
 
   private int take() {
-    return line.byteAt(position++) & 0xff;
+    return line[position++] & 0xff;
   }
 }
