@@ -190,8 +190,8 @@ final class CacheMutants {
                 "a leader tells its last entry's time")
             .edit(
                 "RollCallResponder",
-                "clock.publishedMillis()",
-                "stateMachine.machine.clockMillis()"),
+                "setGroupMillis(clock.publishedMillis())",
+                "setGroupMillis(stateMachine.machine.clockMillis())"),
         of("due-record-used", Focus.QUIET_CACHES, "a cached key outlives its deadline")
             .edit("GroupRollCaller", IS_DUE, ""),
         of("roll-call-expires-a-key", Focus.QUIET_CACHES, "a record that is due counts as absent")
