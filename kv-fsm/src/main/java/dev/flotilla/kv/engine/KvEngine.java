@@ -43,6 +43,11 @@ public interface KvEngine extends AutoCloseable {
   /** Returns the key's value, or null if the key is absent. */
   byte @Nullable [] get(byte[] key);
 
+  /** Returns false if the engine knows without a read that the key is absent. */
+  default boolean mayContain(byte[] key) {
+    return true;
+  }
+
   /**
    * Loads a record into the engine's cache, and returns the value's size, or 0 if it is absent or
    * unknown. Any thread may call this at any time, even after {@link #close}. Errors are ignored,

@@ -104,6 +104,8 @@ final class RocksDatabase implements AutoCloseable {
   /** Runs manual compactions to reclaim the space of deleted records. */
   final RocksDbReclaimer reclaimer;
 
+  final RocksDbKeyFilter keys;
+
   private RocksDatabase(
       Path directory, boolean create, RocksDbResources resources, int staggerIndex)
       throws RocksDBException, IOException {
@@ -134,6 +136,7 @@ final class RocksDatabase implements AutoCloseable {
       asyncFlushOptions =
           register(new FlushOptions()).setWaitForFlush(false).setAllowWriteStall(true);
       reclaimer = register(new RocksDbReclaimer(db, files, directory));
+      keys = register(new RocksDbKeyFilter(db, resources.keyFilterUnits));
       resources.reclaimers().add(reclaimer);
       handles.push(() -> resources.reclaimers().remove(reclaimer));
       opened = true;

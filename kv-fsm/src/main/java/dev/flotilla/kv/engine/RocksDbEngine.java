@@ -128,11 +128,23 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public byte @Nullable [] get(byte[] key) {
     checkOpen();
+    if (!mayContain(key)) {
+      return null;
+    }
     try {
-      return database.db.get(database.readOptions, key);
+      byte[] value = database.db.get(database.readOptions, key);
+      if (value == null) {
+        database.keys.recordAbsent();
+      }
+      return value;
     } catch (RocksDBException e) {
       throw failed("cannot read", e);
     }
+  }
+
+  @Override
+  public boolean mayContain(byte[] key) {
+    return database.keys.mayContain(key);
   }
 
   @Override
@@ -253,7 +265,9 @@ public final class RocksDbEngine implements KvEngine {
     }
     // A new batch for each call, because a batch never shrinks its buffer.
     try (WriteBatch target = new WriteBatch()) {
+      database.keys.startIfDue(database.reclaimer.diskBytes());
       writes.replay((key, value) -> add(target, key, value));
+      database.keys.continueScan(target.count(), target.getDataSize());
       long records = Math.max(target.count(), writes.mergedWrites());
       WriteOptions options = database.nextWriteOptions(!isScratch, records, target.getDataSize());
       callAfterStall(() -> database.db.write(options, target));
@@ -268,6 +282,7 @@ public final class RocksDbEngine implements KvEngine {
   @Override
   public void ingest(KvWrites sorted) {
     String tables = directory + "/ingest";
+    database.keys.clear();
     try {
       flush(); // RocksDB would do that too, but wait for ever on a full disk
       ingest(sorted, root.resolve(tables));
@@ -552,6 +567,7 @@ public final class RocksDbEngine implements KvEngine {
       if (KvEngine.isAbsent(value)) {
         target.delete(key);
       } else {
+        database.keys.add(key);
         target.put(key, value);
       }
     } catch (RocksDBException e) {

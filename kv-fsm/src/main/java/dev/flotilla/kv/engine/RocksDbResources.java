@@ -5,6 +5,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.Semaphore;
 import java.util.function.DoubleSupplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.Cache;
@@ -56,6 +57,11 @@ public final class RocksDbResources implements AutoCloseable {
 
   private static final long CACHE_BYTES_PER_PINNING_ENGINE = 12 << 20;
 
+  /**
+   * The {@link RocksDbKeyFilter}s may take the memory divided by this, and the cache has the rest.
+   */
+  private static final int KEY_FILTER_DIVISOR = 32;
+
   private static final long RATE_REFILL_MICROS = 5_000;
 
   static {
@@ -71,6 +77,9 @@ public final class RocksDbResources implements AutoCloseable {
       new RateLimiter(TableWriteRate.UNLIMITED_BYTES_PER_SECOND, RATE_REFILL_MICROS);
   final TableWriteRate writeRate =
       new TableWriteRate(rate -> rateLimiter().setBytesPerSecond(rate));
+
+  /** The memory that is left for {@link RocksDbKeyFilter}s. */
+  final Semaphore keyFilterUnits;
 
   /** One reclaimer for each open engine. */
   private final Set<RocksDbReclaimer> reclaimers = ConcurrentHashMap.newKeySet();
@@ -96,7 +105,11 @@ public final class RocksDbResources implements AutoCloseable {
     env.setBackgroundThreads(options.compactionThreads(), Priority.LOW);
     // Env.lowerThreadPoolCPUPriority goes too far: compactions would starve on a busy machine,
     // until RocksDB stalls the writes of all replicas simultaneously.
-    cache = new LRUCache(options.cacheBytes(), shardBits(options), false, INDEX_SHARE);
+
+    long filterBytes = options.cacheBytes() / KEY_FILTER_DIVISOR;
+    keyFilterUnits = new Semaphore(Math.toIntExact(filterBytes / RocksDbKeyFilter.UNIT_BYTES));
+    cache =
+        new LRUCache(options.cacheBytes() - filterBytes, shardBits(options), false, INDEX_SHARE);
     writeBufferManager = new WriteBufferManager(options.memtableBytes(), cache);
   }
 

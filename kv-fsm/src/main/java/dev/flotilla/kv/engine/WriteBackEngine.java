@@ -214,7 +214,8 @@ public final class WriteBackEngine implements KvEngine {
       return CompletableFuture.allOf();
     }
     List<byte[]> all = keys.get();
-    List<byte[]> missing = all.stream().filter(key -> !cache.has(key)).toList();
+    List<byte[]> missing =
+        all.stream().filter(key -> !cache.has(key) && engine.mayContain(key)).toList();
     reads.recordCacheHits(all.size() - missing.size());
     return reads.warm(engine, missing);
   }
@@ -383,8 +384,8 @@ public final class WriteBackEngine implements KvEngine {
         awaitBackgroundWrite();
       }
     }
-    List<byte[]> keys = new ArrayList<>();
-    List<byte[]> values = new ArrayList<>();
+    List<byte[]> keys = new ArrayList<>(size.records);
+    List<byte[]> values = new ArrayList<>(size.records);
     writes.replay((key, value) -> {
       boolean wasShortLived = shortLived.remove(key);
       // An absorbed write creates or deletes a short-lived record, and so need not be buffered.

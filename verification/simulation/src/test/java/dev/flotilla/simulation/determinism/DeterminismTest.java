@@ -87,6 +87,7 @@ final class DeterminismTest {
     OUTSIDE.put("dev/flotilla/raft/env/TransientErrors", "waits for the real disk");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbSpaceProbe", "keeps real files");
     OUTSIDE.put("dev/flotilla/kv/engine/RocksDbIngestion", "keeps real files");
+    OUTSIDE.put("dev/flotilla/kv/engine/RocksDbKeyFilter", "reads real files");
     OUTSIDE.put("dev/flotilla/control/secret/SecretServers", "waits for a real cluster");
     OUTSIDE.put("dev/flotilla/client/meta/MetaConnection", "opens real connections");
     for (String client :
