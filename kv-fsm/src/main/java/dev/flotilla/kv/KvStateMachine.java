@@ -303,7 +303,8 @@ public final class KvStateMachine extends EngineStateMachine<KvState> {
 
   @Override
   protected byte[] execute(byte[] command, boolean fromClient) {
-    return commands.execute(command, fromClient).toByteArray();
+    MessageLite result = commands.execute(command, fromClient);
+    return areResultsWanted() ? result.toByteArray() : DROPPED_RESULT;
   }
 
   @Override

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The sequence number and {@link TxnFingerprint} that a transaction sends with each attempt's
  * Commit request, so that the group recognises retries. Unless the caller supplies the number, it
- * comes from a client session of the router.
+ * comes from a client session of the router, which never reuses one and so needs no fingerprint.
  *
  * <p>A group keeps a session's results from the lowest unreleased number on. To keep those results
  * few, the number is allocated as late as possible, at the first Commit. Only one thread at a time
@@ -30,7 +30,7 @@ final class TxnIdentity {
     this.router = router;
     this.plan = plan;
     this.identity = callerIdentity;
-    this.fingerprint = plan.writes() ? TxnFingerprint.of(plan.ops()) : 0;
+    this.fingerprint = plan.writes() && callerIdentity != null ? TxnFingerprint.of(plan.ops()) : 0;
   }
 
   /** Adds the identity unless read-only. Returns false if the session has no free number. */

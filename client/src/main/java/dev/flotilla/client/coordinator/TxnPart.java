@@ -20,7 +20,9 @@ import java.util.Set;
 final class TxnPart {
   private final List<Command> ops = new ArrayList<>();
   private final List<Integer> positions = new ArrayList<>();
-  private final Set<Integer> slots = new LinkedHashSet<>();
+
+  /** The slot of each operation. */
+  private final List<Integer> slots = new ArrayList<>();
 
   private TxnPart() {}
 
@@ -64,12 +66,12 @@ final class TxnPart {
   }
 
   Set<Integer> slots() {
-    return slots;
+    return new LinkedHashSet<>(slots);
   }
 
   /** Returns the slot by which this part's requests are routed. */
   int firstSlot() {
-    return slots.iterator().next();
+    return slots.getFirst();
   }
 
   List<ByteString> keys() {

@@ -303,7 +303,10 @@ class TxnCallTest extends TxnScene {
 
   @Test
   void aPartThatAMoveHasSplitGetsANewAttemptWithTheSameFingerprint() {
-    var unused = txn(add(X), add(X2));
+    var unused =
+        router.execute(
+            new KvRequest.Txn(List.of(add(X), add(X2))),
+            new CallOptions(0, CallerIdentity.of("caller", 9, 0)));
     Step first = take("commit", 1);
     move(X2, 2);
     first.answer(status(Status.STATUS_WRONG_SHARD));

@@ -64,6 +64,7 @@ final class WriteBackCache {
   private static final int MAX_CHAINS = 1 << 12;
   private static final int BYTES_PER_CHAIN = 512;
   private static final int CACHE_LINE_BYTES = 64;
+  private static final int PRELOADED_LINES = 3;
   private static final long NOT_FOUND = -1;
   private static final int TAG_BITS = 16;
   private static final long TAG_MASK = (1L << TAG_BITS) - 1;
@@ -88,6 +89,9 @@ final class WriteBackCache {
   private long activeFrom;
   private long head;
 
+  /** The last position with offset 0 up to the head, which spares each lookup a division. */
+  private long lapStart;
+
   /** The number of dirty records in the active segment. */
   private int dirtyCount;
 
@@ -108,7 +112,7 @@ final class WriteBackCache {
     chains = new long[Math.min(MAX_CHAINS, Integer.highestOneBit(capacityBytes / BYTES_PER_CHAIN))];
     // Position 0, the initial value in index and chains, must be outside the buffer.
     head = 2L * buffer.length;
-    activeFrom = frozenFrom = head;
+    activeFrom = frozenFrom = lapStart = head;
   }
 
   /** Returns the value, {@link KvEngine#ABSENT} if known to be absent, or null if not cached. */
@@ -136,26 +140,32 @@ final class WriteBackCache {
    */
   void preload(List<byte[]> keys) {
     long[] hashes = new long[keys.size()];
-    Arrays.setAll(hashes, i -> XXH3.hashBytesToLong(keys.get(i)));
+    for (int i = 0; i < hashes.length; i++) {
+      hashes[i] = XXH3.hashBytesToLong(keys.get(i));
+    }
     long sum = 0;
     for (long hash : hashes) {
       sum += index[bucket(hash)] + index[bucket(hash) + WAYS - 1];
     }
     int[] offsets = new int[hashes.length];
-    Arrays.setAll(offsets, i -> offset(likelyPosition(hashes[i])));
+    for (int i = 0; i < hashes.length; i++) {
+      offsets[i] = likelyOffset(hashes[i]);
+    }
     for (int offset : offsets) {
-      sum += buffer[offset] + buffer[Math.min(offset + CACHE_LINE_BYTES, buffer.length - 1)];
+      for (int line = 0; line < PRELOADED_LINES; line++) {
+        sum += buffer[Math.min(offset + line * CACHE_LINE_BYTES, buffer.length - 1)];
+      }
     }
     preloadedSum = sum;
   }
 
-  /** Returns the position of a record with the hash's tag, or 0, without comparing keys. */
-  private long likelyPosition(long hash) {
+  /** Returns the offset of a record with the hash's tag, or 0, without comparing keys. */
+  private int likelyOffset(long hash) {
     long position = 0;
     for (int cell = bucket(hash); cell < bucket(hash) + WAYS; cell++) {
       position = (index[cell] & TAG_MASK) == tag(hash) ? position(cell) : position;
     }
-    return position;
+    return position < head - buffer.length ? 0 : offset(position);
   }
 
   boolean has(byte[] key) {
@@ -303,6 +313,7 @@ final class WriteBackCache {
     if (offset + size > buffer.length) {
       CacheRecord.writeWrapMarker(buffer, offset);
       head += buffer.length - offset; // records do not wrap around
+      lapStart = head;
       offset = 0;
     }
     if (head + size - frozenFrom > buffer.length) {
@@ -315,6 +326,7 @@ final class WriteBackCache {
     activePrefixes.set(prefix);
     updateIndex(key, hash, head);
     head += size;
+    lapStart += head - lapStart >= buffer.length ? buffer.length : 0;
   }
 
   private long locate(byte[] key, long hash) {
@@ -379,8 +391,9 @@ final class WriteBackCache {
     return index[cell] >>> TAG_BITS;
   }
 
+  /** Returns the offset of the head, or of a position that is still in the buffer. */
   private int offset(long position) {
-    return (int) (position % buffer.length);
+    return (int) (position - lapStart + (position < lapStart ? buffer.length : 0));
   }
 
   private long activeBytes() {

@@ -342,6 +342,11 @@ public final class LockTable {
     return lock != null ? lock : ranges.findLock(slot, key);
   }
 
+  /** Returns whether the slot has a lock record or a header of its own. */
+  public boolean storesLocks(int slot) {
+    return lockedSlots.get(slot);
+  }
+
   private boolean mayHaveLocks(int slot) {
     return lockedSlots.get(slot) || !prepared.isEmpty();
   }

@@ -49,6 +49,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
 
   private boolean reclaimRequested;
   private long resultBytesLeft;
+  private boolean areResultsWanted;
 
   /** Loads the state from the engine. Closing the state machine closes the engine. */
   protected EngineStateMachine(KvEngine engine, Function<KvEngine, S> load) {
@@ -122,6 +123,11 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     reclaimRequested = true;
   }
 
+  /** Returns false if {@link #execute} may return {@link #DROPPED_RESULT}, as on a follower. */
+  protected final boolean areResultsWanted() {
+    return areResultsWanted;
+  }
+
   /** Releases what the subclass holds besides the engine. */
   protected void onClosed() {}
 
@@ -167,6 +173,7 @@ public abstract class EngineStateMachine<S extends ReplicatedState> implements S
     failed = true;
     List<List<byte[]>> results = new ArrayList<>(entries.size());
     resultBytesLeft = maxResultBytes;
+    areResultsWanted = maxResultBytes > 0;
     try {
       AppliedPosition position = state.applied();
       for (CommittedEntry entry : entries) {

@@ -75,8 +75,10 @@ public final class ParticipantSteps {
   private CommandResult lock(
       Prepare prepare, Map<Integer, List<LockRecord.Entry>> bySlot, CommandResult evaluated) {
     Attempt attempt = prepare.getAttempt();
+    boolean hasPrepared = records.locks().hasPrepared(attempt);
     for (int slot : bySlot.keySet()) {
-      if (records.locks().findOrdinary(slot, attempt) != null) {
+      boolean mayHaveLocked = hasPrepared || records.locks().storesLocks(slot);
+      if (mayHaveLocked && records.locks().findOrdinary(slot, attempt) != null) {
         return StepChecks.invalid("this attempt has locked other keys of the slot " + slot);
       }
     }
@@ -88,7 +90,7 @@ public final class ParticipantSteps {
       result.addLocks(SlotLock.newBuilder().setSlot(slot).setNumber(number));
     });
     // After a move, two Prepares of one attempt may reach the same group.
-    if (prepare.getOneRecord() && !records.locks().hasPrepared(attempt)) {
+    if (prepare.getOneRecord() && !hasPrepared) {
       records.putPrepared(attempt, new PreparedRecord(group.clockMillis(), locks));
     } else {
       group.storeInSlots(attempt, locks);
@@ -106,7 +108,7 @@ public final class ParticipantSteps {
         return group.notServedResult(listed.getSlot());
       }
     }
-    List<HeldLocks> held = new ArrayList<>();
+    List<HeldLocks> held = new ArrayList<>(resolve.getLocksCount());
     long heldBytes = 0;
     BitSet slots = new BitSet();
     Map<Integer, LockRecord> prepared = records.takePrepared(resolve.getAttempt());
@@ -138,7 +140,7 @@ public final class ParticipantSteps {
   }
 
   private void resolveAll(List<HeldLocks> held) {
-    List<byte[]> recordKeys = new ArrayList<>();
+    List<byte[]> recordKeys = new ArrayList<>(held.size());
     for (HeldLocks each : held) {
       for (LockRecord.Entry entry : each.locks.entries()) {
         recordKeys.add(KeyCodec.dataKey(each.slot, entry.key()));

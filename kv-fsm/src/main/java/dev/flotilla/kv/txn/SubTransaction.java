@@ -31,13 +31,13 @@ import dev.flotilla.proto.kv.v1.Read;
 import dev.flotilla.proto.kv.v1.Status;
 import dev.flotilla.raft.fsm.QueryTime;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.BitSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -58,12 +58,13 @@ public final class SubTransaction {
   private final Keep keep;
   private final long nowMillis;
   private final int maxBytes;
-  private final Map<ByteString, Key> keys = new LinkedHashMap<>();
+  private final Map<ByteString, Key> keys;
 
   /** The key of each operation. */
-  private final List<Key> operationKeys = new ArrayList<>();
+  private final List<Key> operationKeys;
 
   private long cachedBytes;
+  private long keyBytes;
 
   /**
    * The size of the stored values and parts that must be rewritten for expiry changes and partial
@@ -96,6 +97,7 @@ public final class SubTransaction {
       this.name = name;
       slot = Slots.of(name);
       recordKey = KeyCodec.dataKey(slot, name);
+      keyBytes += name.size();
     }
 
     @Nullable DataRecord stored() {
@@ -202,6 +204,8 @@ public final class SubTransaction {
   SubTransaction(
       TxnGroup group, RecordStore records, Part part, Keep keep, long nowMillis, int maxBytes) {
     this.maxBytes = maxBytes;
+    this.keys = LinkedHashMap.newLinkedHashMap(part.getOpsCount());
+    this.operationKeys = new ArrayList<>(part.getOpsCount());
     this.group = group;
     this.records = records;
     this.part = part;
@@ -441,17 +445,25 @@ public final class SubTransaction {
   }
 
   long keyBytes() {
-    return keys.keySet().stream().mapToLong(ByteString::size).sum();
+    return keyBytes;
   }
 
-  /** Returns a lock entry for every key that is read or written, grouped by slot. */
+  /** Returns a lock entry for every key that is read or written, by ascending slots. */
   public Map<Integer, List<LockRecord.Entry>> locks() {
-    Map<Integer, List<LockRecord.Entry>> bySlot = new TreeMap<>();
-    for (Key key : keys.values()) {
+    List<Key> byOrdinal = List.copyOf(keys.values());
+    // Sorting numbers is several times faster than filling a tree.
+    long[] order = new long[byOrdinal.size()];
+    for (Key key : byOrdinal) {
+      order[key.ordinal] = (long) key.slot << Integer.SIZE | key.ordinal;
+    }
+    Arrays.sort(order);
+    Map<Integer, List<LockRecord.Entry>> bySlot = LinkedHashMap.newLinkedHashMap(order.length);
+    for (long slotAndOrdinal : order) {
+      Key key = byOrdinal.get((int) slotAndOrdinal);
       DataRecord stored = key.stored();
       long expiresAtMillis = stored == null ? 0 : stored.expiresAtMillis();
       bySlot
-          .computeIfAbsent(key.slot, _ -> new ArrayList<>())
+          .computeIfAbsent(key.slot, _ -> new ArrayList<>(1))
           .add(new LockRecord.Entry(key.name, expiresAtMillis, key.write, key.note));
     }
     return bySlot;

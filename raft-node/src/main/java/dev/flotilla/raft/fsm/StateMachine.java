@@ -22,7 +22,7 @@ import java.util.concurrent.CompletableFuture;
  * </ul>
  */
 public interface StateMachine extends AutoCloseable {
-  /** Stands for a result for which {@link #apply(List, long)} had no room. */
+  /** Stands for a result that {@link #apply(List, long)} had no room or no use for. */
   byte[] DROPPED_RESULT = new byte[0];
 
   /** Compares with {@link #DROPPED_RESULT} by identity, because a real result may be empty. */
@@ -46,7 +46,7 @@ public interface StateMachine extends AutoCloseable {
   /**
    * Like {@link #apply(List)}, but may return {@link #DROPPED_RESULT} in place of large results
    * that exceed {@code maxResultBytes} together. A page of small commands can return far more than
-   * the heap holds.
+   * the heap holds. With a limit of 0, nobody waits for the results, and all may be dropped.
    */
   default List<List<byte[]>> apply(List<CommittedEntry> entries, long maxResultBytes) {
     return apply(entries);
