@@ -45,7 +45,7 @@ final class Lane implements Assignment.JobQueue {
   static final int MAX_KEYS = 4096;
 
   /** A commit costs each of its groups two log entries, which would outweigh fewer writes. */
-  private static final int MIN_UNITS_PER_GROUP = 96;
+  private static final int MIN_UNITS_PER_GROUP = 80;
 
   private static final long RESERVE_AFTER_CONFLICT_NANOS = TimeUnit.SECONDS.toNanos(1);
 

@@ -167,7 +167,7 @@ final class GroupCommitMutants {
                 "bulk-limit-ignores-groups",
                 Focus.BATCHING_RULES,
                 "each group gets a few keys per commit")
-            .edit("Lane", "MIN_UNITS_PER_GROUP = 96", "MIN_UNITS_PER_GROUP = 0"),
+            .edit("Lane", "MIN_UNITS_PER_GROUP = 80", "MIN_UNITS_PER_GROUP = 0"),
         of("long-batch-stalls", Focus.BATCHING_RULES, "pipelines are cut up behind a long batch")
             .edit("CommitSizing", "jobs * usualNanosPerJob", "0"),
         of("waiting-batch-timed", Focus.BATCHING_RULES, "one pause delays a lane's next stalls")
