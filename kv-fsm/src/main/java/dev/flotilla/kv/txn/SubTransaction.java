@@ -451,7 +451,7 @@ public final class SubTransaction {
   /** Returns a lock entry for every key that is read or written, by ascending slots. */
   public Map<Integer, List<LockRecord.Entry>> locks() {
     List<Key> byOrdinal = List.copyOf(keys.values());
-    // Sorting numbers is several times faster than filling a tree.
+    // A tree would compare boxed slots, and rebalance itself for nearly each key.
     long[] order = new long[byOrdinal.size()];
     for (Key key : byOrdinal) {
       order[key.ordinal] = (long) key.slot << Integer.SIZE | key.ordinal;
