@@ -36,6 +36,14 @@ public final class AotTrainingRun {
   private static final Duration MAX_TIME = Duration.ofMinutes(2);
   private static final Duration CPU_SAMPLE_INTERVAL = Duration.ofSeconds(1);
   private static final String VALUE = "v".repeat(128);
+  private static final String LARGE_VALUE = "v".repeat(200_000);
+
+  /**
+   * Every so many rounds include rare kinds of work. The JIT compiler leaves out branches that the
+   * training never took, so their first use would send the code of all requests back to the
+   * interpreter.
+   */
+  private static final int ROUNDS_PER_RARE_WORK = 100;
 
   private final String balancerUrl;
   private final @Nullable String etcdUrl;
@@ -69,6 +77,9 @@ public final class AotTrainingRun {
               round < ROUNDS && System.nanoTime() < endNanos;
               round = nextRound.getAndIncrement()) {
             runRound("key" + round);
+            if (round % ROUNDS_PER_RARE_WORK == 0) {
+              runRareWork("rare" + round);
+            }
             if (round == ROUNDS / 2) {
               // Move leadership, so that a node records both leader and follower code.
               send(
@@ -96,6 +107,9 @@ public final class AotTrainingRun {
           round < ROUNDS && System.nanoTime() < endNanos;
           round = nextRedisRound.getAndIncrement()) {
         redis.runRound(round);
+        if (round % ROUNDS_PER_RARE_WORK == 0) {
+          redis.runRareWork(round, LARGE_VALUE);
+        }
       }
     } catch (IOException _) {
       // The other connections take over the remaining rounds.
@@ -129,6 +143,18 @@ public final class AotTrainingRun {
           "{\"key\":\"%s\",\"value\":\"%<s\"}".formatted(encoded));
       send("POST", etcdUrl + "/v3/kv/range", json, "{\"key\":\"%s\"}".formatted(encoded));
     }
+  }
+
+  private void runRareWork(String prefix) {
+    String keys = balancerUrl + "/v1/kv";
+    for (int i = 0; i < 3; i++) {
+      send("PUT", keys + "/" + prefix + "/" + i, "application/octet-stream", LARGE_VALUE);
+    }
+    send("GET", keys + "/" + prefix + "/0", "", null);
+    send("GET", keys + "?prefix=" + prefix + "/", "", null);
+    send("DELETE", keys + "?prefix=" + prefix + "/", "", null);
+    send("GET", balancerUrl + "/api/status", "", null);
+    send("GET", balancerUrl + "/metrics", "", null);
   }
 
   private static void send(String method, String url, String type, @Nullable String body) {

@@ -31,7 +31,10 @@ public final class StartCaches {
   private static final List<Training> TRAININGS =
       List.of(
           new Training(
-              "processes", List.of("balancer", "node"), List.of("--processes", "--groups", "1")),
+              "processes",
+              List.of("balancer", "node"),
+              // Transactions take two phases only across groups.
+              List.of("--processes", "--groups", "2", "--nodes", "3")),
           new Training("up", List.of("up"), List.of()),
           new Training("single", List.of("single"), List.of("--single")));
 

@@ -17,6 +17,7 @@ final class CommandRehearsal {
           "incr rehearsal",
           "cas rehearsal 2 3",
           "scan rehearsal",
+          "export rehearsal",
           "delete rehearsal",
           "status",
           "members");
