@@ -3,12 +3,16 @@ package dev.flotilla.kv.engine;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.LongAdder;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Lends the write-back memory of a process's idle replicas to those whose records do not fit into
- * their own. A resize empties a cache, and the new one often needs a full garbage collection. So
- * sizes change only under a load that has been uneven for seconds, and only by much. A cache grows
- * only by what others have already given up. Thread-safe.
+ * their own. A resize empties a cache, so sizes change only under a load that has been uneven for
+ * seconds, and only by much.
+ *
+ * <p>The caches are ranges of one {@link CacheMemory}, because allocating them anew would cost full
+ * garbage collections. They keep their order, and one takes its new range once its neighbours have
+ * left it. Two neighbours never wait for each other, so some cache can always move. Thread-safe.
  */
 public final class CachePool {
   /** With fewer lookups in a second, even misses alone would take little of a thread's time. */
@@ -26,16 +30,43 @@ public final class CachePool {
   private static final int LENDER_KEEPS_ONE_IN = 8;
   private static final int MIN_BYTES = 256 << 10;
 
-  /** Allocating a larger array would pause the process for too long. */
+  /** A larger index would take too long to clear. */
   private static final int MAX_BORROWER_BYTES = 256 << 20;
 
+  private final int totalBytes;
+
+  /** In the order of their ranges. */
   private final List<Member> members = new ArrayList<>();
 
-  /** Adds a replica that owns so many bytes. */
-  public synchronized Member join(int ownBytes) {
-    Member member = new Member(ownBytes);
-    members.add(member);
-    return member;
+  /** Null while no cache is open. */
+  private @Nullable CacheMemory memory;
+
+  public CachePool(int totalBytes) {
+    this.totalBytes = totalBytes;
+  }
+
+  /** Adds a replica that owns so many bytes, or returns null if no such range is vacant. */
+  public synchronized @Nullable Member join(int ownBytes) {
+    long promised = members.stream().mapToLong(member -> member.targetBytes).sum();
+    long owned = members.stream().mapToLong(member -> member.ownBytes).sum();
+    if (Math.max(promised, owned) + ownBytes > totalBytes) {
+      return null;
+    }
+    for (int place = 0; place <= members.size(); place++) {
+      if (heldFrom(place) - heldEnd(place - 1) >= ownBytes) {
+        Member member = new Member(heldEnd(place - 1), ownBytes);
+        members.add(place, member);
+        planMoves();
+        return member;
+      }
+    }
+    return null;
+  }
+
+  /** Returns the memory that no replica owns. The pool keeps it for later ones. */
+  public synchronized long vacantBytes() {
+    return totalBytes
+        - members.stream().mapToLong(member -> member.hasLeft ? 0 : member.ownBytes).sum();
   }
 
   /**
@@ -48,11 +79,10 @@ public final class CachePool {
     boolean hasLoad = most >= BUSY_LOOKUPS;
     long busyLookups = hasLoad ? Math.min(BUSY_LOOKUPS, most / BUSY_ONE_IN) : BUSY_LOOKUPS;
     members.forEach(member -> member.endSecond(member.lastLookups >= busyLookups));
-    // Memory is overdrawn if a lender has been deleted.
-    if (hasLoad || freeBytes() < 0) {
+    if (hasLoad) {
       chooseTargets();
     }
-    markDueResizes();
+    planMoves();
     return members.stream().anyMatch(Member::isResizeDue);
   }
 
@@ -84,18 +114,50 @@ public final class CachePool {
     return bytes >= than + than / 2L;
   }
 
-  private long freeBytes() {
-    return members.stream().mapToLong(member -> member.ownBytes - member.heldBytes).sum();
+  private int heldFrom(int place) {
+    return place == members.size() ? totalBytes : members.get(place).heldFrom;
   }
 
-  private void markDueResizes() {
-    long free = freeBytes();
+  private int heldEnd(int place) {
+    return place < 0 ? 0 : members.get(place).heldFrom + members.get(place).heldBytes;
+  }
+
+  /** Lays out the target sizes, moves the closed caches, and marks the open ones that can move. */
+  private void planMoves() {
+    boolean anyResizes = members.stream().anyMatch(each -> each.targetBytes != each.heldBytes);
+    int from = 0;
     for (Member member : members) {
-      member.isResizeDue =
-          member.isOpen
-              && member.targetBytes != member.heldBytes
-              && member.targetBytes - member.heldBytes <= Math.max(0, free);
+      member.targetFrom = anyResizes ? from : member.heldFrom;
+      from += member.targetBytes;
     }
+    for (boolean hasMoved = true; hasMoved; ) {
+      hasMoved = false;
+      for (int place = 0; place < members.size(); place++) {
+        Member member = members.get(place);
+        boolean canMove = canMove(place);
+        member.isResizeDue = canMove && member.isOpen;
+        if (canMove && !member.isOpen) {
+          member.move();
+          hasMoved = true;
+        }
+      }
+    }
+  }
+
+  private boolean canMove(int place) {
+    Member member = members.get(place);
+    return (member.targetFrom != member.heldFrom || member.targetBytes != member.heldBytes)
+        && member.targetFrom >= heldEnd(place - 1)
+        && member.targetFrom + member.targetBytes <= heldFrom(place + 1);
+  }
+
+  /** An open cache still uses its range, even if its replica has left. */
+  private void removeUnused() {
+    members.removeIf(member -> member.hasLeft && !member.isOpen);
+    if (members.stream().noneMatch(member -> member.isOpen)) {
+      memory = null;
+    }
+    planMoves();
   }
 
   /** One replica's part of the pool. */
@@ -110,15 +172,19 @@ public final class CachePool {
 
     // The pool guards the remaining fields.
     private long lastLookups;
+    private int heldFrom;
     private int heldBytes;
+    private int targetFrom;
     private int targetBytes;
     private boolean isOpen;
+    private boolean hasLeft;
     private boolean borrows;
     private int busySeconds;
     private int idleSeconds;
     private int secondsUntilLending;
 
-    private Member(int ownBytes) {
+    private Member(int from, int ownBytes) {
+      this.heldFrom = from;
       this.ownBytes = ownBytes;
       this.heldBytes = ownBytes;
       this.targetBytes = ownBytes;
@@ -158,13 +224,40 @@ public final class CachePool {
       return isMuchMore(bytes, ownBytes) ? (int) bytes : ownBytes;
     }
 
+    private void move() {
+      heldFrom = targetFrom;
+      heldBytes = targetBytes;
+    }
+
+    /** Returns the share of a new engine. Only one at a time gets the replica's range. */
+    public CacheShare open() {
+      synchronized (CachePool.this) {
+        if (isOpen || hasLeft) {
+          return () -> ownBytes;
+        }
+        isOpen = true;
+        return this;
+      }
+    }
+
     @Override
     public int takeBytes() {
       synchronized (CachePool.this) {
-        heldBytes = (int) Math.min(targetBytes, heldBytes + Math.max(0, freeBytes()));
-        isOpen = true;
-        markDueResizes();
+        if (canMove(members.indexOf(this))) {
+          move();
+        }
+        planMoves();
         return heldBytes;
+      }
+    }
+
+    @Override
+    public CacheMemory memory(int bytes) {
+      synchronized (CachePool.this) {
+        if (memory == null) {
+          memory = CacheMemory.shared(totalBytes);
+        }
+        return memory.slice(heldFrom, heldBytes);
       }
     }
 
@@ -186,16 +279,16 @@ public final class CachePool {
     @Override
     public void giveBack() {
       synchronized (CachePool.this) {
-        heldBytes = Math.min(heldBytes, ownBytes - spareBytes());
         isOpen = false;
-        markDueResizes();
+        removeUnused();
       }
     }
 
-    /** Removes a replica that has been deleted, with the memory that it owns. */
+    /** Removes a replica that has been deleted. Its memory becomes vacant. */
     public void leave() {
       synchronized (CachePool.this) {
-        members.remove(this);
+        hasLeft = true;
+        removeUnused();
       }
     }
   }

@@ -69,11 +69,9 @@ final class CacheRecord {
     System.arraycopy(value, 0, buffer, valueOffset(buffer, offset), value.length);
   }
 
-  /** Marks that the next record is at the buffer's beginning, unless the buffer ends here. */
+  /** Marks that the next record is at the buffer's beginning. */
   static void writeWrapMarker(byte[] buffer, int offset) {
-    if (offset < buffer.length) {
-      INT.set(buffer, offset, WRAP_MARKER);
-    }
+    INT.set(buffer, offset, WRAP_MARKER);
   }
 
   static boolean isWrapMarker(byte[] buffer, int offset) {

@@ -5,7 +5,12 @@ public interface CacheShare {
   /** Returns the size of a new cache. The engine must have dropped its old one. */
   int takeBytes();
 
-  /** Returns whether {@link #takeBytes} would give another size than it last did. */
+  /** Returns the memory of the size that {@link #takeBytes} has just given. */
+  default CacheMemory memory(int bytes) {
+    return CacheMemory.withCapacity(CacheMemory.capacityOf(bytes));
+  }
+
+  /** Returns whether {@link #takeBytes} would give other memory than it last did. */
   default boolean isResizeDue() {
     return false;
   }

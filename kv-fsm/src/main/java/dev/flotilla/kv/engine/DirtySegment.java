@@ -21,16 +21,21 @@ final class DirtySegment implements KvWrites {
   private static final int INSERTION_SORT_THRESHOLD = 24;
 
   private final byte[] buffer;
+  private final int firstByte;
+  private final int bufferBytes;
   private final long from;
   private final long to;
   private final int records;
 
   /**
    * Creates a view of the segment between two positions, which has {@code records} dirty records. A
-   * position modulo the buffer's length is an offset in the buffer, and {@code to} is exclusive.
+   * position modulo {@code bufferBytes} is an offset from {@code firstByte}, and {@code to} is
+   * exclusive.
    */
-  DirtySegment(byte[] buffer, long from, long to, int records) {
+  DirtySegment(byte[] buffer, int firstByte, int bufferBytes, long from, long to, int records) {
     this.buffer = buffer;
+    this.firstByte = firstByte;
+    this.bufferBytes = bufferBytes;
     this.from = from;
     this.to = to;
     this.records = records;
@@ -73,9 +78,9 @@ final class DirtySegment implements KvWrites {
     int[] offsets = new int[records];
     int found = 0;
     for (long position = from; position < to; ) {
-      int offset = (int) (position % buffer.length);
+      int offset = firstByte + (int) (position % bufferBytes);
       if (CacheRecord.isWrapMarker(buffer, offset)) {
-        position += buffer.length - offset;
+        position += firstByte + bufferBytes - offset;
         continue;
       }
       if (CacheRecord.isDirty(buffer, offset)) {

@@ -59,7 +59,6 @@ final class WriteBackCache {
 
   private static final int MIN_PAGE_BYTES = 512;
   private static final int WAYS = 8;
-  private static final int BYTES_PER_CELL = 64;
   private static final int MAX_CAPACITY = 1 << 30;
   private static final int MAX_CHAINS = 1 << 12;
   private static final int BYTES_PER_CHAIN = 512;
@@ -70,12 +69,19 @@ final class WriteBackCache {
   private static final long TAG_MASK = (1L << TAG_BITS) - 1;
   private static final Hasher64 XXH3 = Hashing.xxh3_64();
 
+  // The buffer is bufferBytes long, and begins at firstByte of this array.
   private final byte[] buffer;
+  private final int firstByte;
+  private final int bufferBytes;
+
   private final int segmentBytes;
   private final int maxSegmentBytes;
 
   /** Position and tag per index cell. Positions that are no longer in the buffer count as empty. */
   private final long[] index;
+
+  private final int firstCell;
+  private final int cells;
 
   /** The positions of dirty records that were dropped from a full bucket. Nearly always empty. */
   private final Map<byte[], Long> overflow = new TreeMap<>(Arrays::compareUnsigned);
@@ -100,19 +106,34 @@ final class WriteBackCache {
 
   /** Creates an empty cache. The index and the chains add up to a quarter of the capacity. */
   WriteBackCache(int capacityBytes) {
-    if (capacityBytes < MIN_CAPACITY || capacityBytes > MAX_CAPACITY) {
-      throw new IllegalArgumentException(
-          "a buffer of %d bytes: %d to %d are expected"
-              .formatted(capacityBytes, MIN_CAPACITY, MAX_CAPACITY));
-    }
-    buffer = new byte[capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT];
-    segmentBytes = buffer.length / SEGMENTS_PER_BUFFER;
-    maxSegmentBytes = (int) (buffer.length * MAX_SEGMENT_SHARE);
-    index = new long[Integer.highestOneBit(capacityBytes / BYTES_PER_CELL - 1) * 2];
+    this(CacheMemory.withCapacity(checkCapacity(capacityBytes)));
+  }
+
+  /** Creates an empty cache in memory that may have held another one. */
+  WriteBackCache(CacheMemory memory) {
+    int capacityBytes = checkCapacity(memory.capacity);
+    buffer = memory.records;
+    firstByte = memory.firstByte;
+    bufferBytes = capacityBytes / CacheRecord.ALIGNMENT * CacheRecord.ALIGNMENT;
+    segmentBytes = bufferBytes / SEGMENTS_PER_BUFFER;
+    maxSegmentBytes = (int) (bufferBytes * MAX_SEGMENT_SHARE);
+    index = memory.index;
+    firstCell = memory.firstCell;
+    cells = CacheMemory.cellsFor(capacityBytes);
+    Arrays.fill(index, firstCell, firstCell + cells, 0);
     chains = new long[Math.min(MAX_CHAINS, Integer.highestOneBit(capacityBytes / BYTES_PER_CHAIN))];
     // Position 0, the initial value in index and chains, must be outside the buffer.
-    head = 2L * buffer.length;
+    head = 2L * bufferBytes;
     activeFrom = frozenFrom = lapStart = head;
+  }
+
+  private static int checkCapacity(int bytes) {
+    if (bytes < MIN_CAPACITY || bytes > MAX_CAPACITY) {
+      throw new IllegalArgumentException(
+          "a buffer of %d bytes: %d to %d are expected"
+              .formatted(bytes, MIN_CAPACITY, MAX_CAPACITY));
+    }
+    return bytes;
   }
 
   /** Returns the value, {@link KvEngine#ABSENT} if known to be absent, or null if not cached. */
@@ -128,7 +149,7 @@ final class WriteBackCache {
       return null;
     }
     byte[] value = CacheRecord.value(buffer, offset(position));
-    if (mayMove && position < head - buffer.length / 2) {
+    if (mayMove && position < head - bufferBytes / 2) {
       putClean(key, hash, value);
     }
     return value;
@@ -165,7 +186,7 @@ final class WriteBackCache {
     for (int cell = bucket(hash); cell < bucket(hash) + WAYS; cell++) {
       position = (index[cell] & TAG_MASK) == tag(hash) ? position(cell) : position;
     }
-    return position < head - buffer.length ? 0 : offset(position);
+    return position < head - bufferBytes ? 0 : offset(position);
   }
 
   boolean has(byte[] key) {
@@ -208,7 +229,7 @@ final class WriteBackCache {
     // as locks. WriteBackEngine, which uses this cache, first keeps those elsewhere, and may later
     // put them here without checking the capacity.
     return activeBytes() + bytes <= segmentBytes
-        && head - frozenFrom + 2 * bytes <= buffer.length - segmentBytes;
+        && head - frozenFrom + 2 * bytes <= bufferBytes - segmentBytes;
   }
 
   /** Returns whether this many bytes would fit into an empty segment. */
@@ -271,7 +292,8 @@ final class WriteBackCache {
     if (isFrozen()) {
       throw new IllegalStateException("a segment is frozen already");
     }
-    DirtySegment segment = new DirtySegment(buffer, frozenFrom, head, dirtyCount);
+    DirtySegment segment =
+        new DirtySegment(buffer, firstByte, bufferBytes, frozenFrom, head, dirtyCount);
     activeFrom = head;
     dirtyCount = 0;
     BitSet empty = frozenPrefixes;
@@ -290,7 +312,7 @@ final class WriteBackCache {
   }
 
   void clear() {
-    Arrays.fill(index, 0);
+    Arrays.fill(index, firstCell, firstCell + cells, 0);
     Arrays.fill(chains, 0);
     overflow.clear();
     activePrefixes.clear();
@@ -310,13 +332,13 @@ final class WriteBackCache {
   private void append(byte[] key, long hash, byte[] value, int capacity, boolean isDirty) {
     int size = CacheRecord.size(key.length, capacity);
     int offset = offset(head);
-    if (offset + size > buffer.length) {
+    if (head - lapStart + size > bufferBytes) {
       CacheRecord.writeWrapMarker(buffer, offset);
-      head += buffer.length - offset; // records do not wrap around
-      lapStart = head;
-      offset = 0;
+      lapStart += bufferBytes; // records do not wrap around
+      head = lapStart;
+      offset = firstByte;
     }
-    if (head + size - frozenFrom > buffer.length) {
+    if (head + size - frozenFrom > bufferBytes) {
       throw new IllegalStateException("unwritten records would be overwritten");
     }
     int prefix = CacheRecord.prefix(key);
@@ -326,7 +348,7 @@ final class WriteBackCache {
     activePrefixes.set(prefix);
     updateIndex(key, hash, head);
     head += size;
-    lapStart += head - lapStart >= buffer.length ? buffer.length : 0;
+    lapStart += head - lapStart >= bufferBytes ? bufferBytes : 0;
   }
 
   private long locate(byte[] key, long hash) {
@@ -346,7 +368,7 @@ final class WriteBackCache {
     long tag = tag(hash);
     for (int cell = bucket; cell < bucket + WAYS; cell++) {
       if ((index[cell] & TAG_MASK) == tag
-          && position(cell) >= head - buffer.length
+          && position(cell) >= head - bufferBytes
           && CacheRecord.hasKey(buffer, offset(position(cell)), key)) {
         return cell;
       }
@@ -380,7 +402,7 @@ final class WriteBackCache {
   }
 
   private int bucket(long hash) {
-    return (int) hash & (index.length - WAYS);
+    return firstCell + ((int) hash & (cells - WAYS));
   }
 
   private static long tag(long hash) {
@@ -391,9 +413,9 @@ final class WriteBackCache {
     return index[cell] >>> TAG_BITS;
   }
 
-  /** Returns the offset of the head, or of a position that is still in the buffer. */
+  /** Returns the array offset of the head, or of a position that is still in the buffer. */
   private int offset(long position) {
-    return (int) (position - lapStart + (position < lapStart ? buffer.length : 0));
+    return firstByte + (int) (position - lapStart + (position < lapStart ? bufferBytes : 0));
   }
 
   private long activeBytes() {

@@ -155,7 +155,7 @@ public final class WriteBackEngine implements KvEngine {
     this.engine = engine;
     this.executor = executor;
     this.scannedPrefix = scannedPrefix;
-    this.cache = new WriteBackCache(bytes / 5 * 4);
+    this.cache = new WriteBackCache(share.memory(bytes));
     this.sparseRanges = new SparseRanges(new Layers(), sparseRangeBytes(bytes));
     this.reads = reads;
     this.shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
@@ -320,10 +320,10 @@ public final class WriteBackEngine implements KvEngine {
   private void resize() {
     writeAll();
     isResizing = false;
-    // The heap has no room for both caches.
+    // From the next call on, the old memory may be another cache's.
     cache = new WriteBackCache(WriteBackCache.MIN_CAPACITY);
     int bytes = share.takeBytes();
-    cache = new WriteBackCache(bytes / 5 * 4);
+    cache = new WriteBackCache(share.memory(bytes));
     shortLived = new ShortLivedRecords(bytes / SHORT_LIVED_DIVISOR);
   }
 

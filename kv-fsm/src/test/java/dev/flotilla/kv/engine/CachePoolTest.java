@@ -1,5 +1,6 @@
 package dev.flotilla.kv.engine;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import java.util.ArrayList;
@@ -12,7 +13,7 @@ final class CachePoolTest {
   private static final int MIB = 1 << 20;
   private static final int OWN = 16 * MIB;
 
-  private final CachePool pool = new CachePool();
+  private final CachePool pool = new CachePool(3 * OWN);
   private final List<Replica> replicas = Stream.generate(Replica::new).limit(3).toList();
 
   private enum Load {
@@ -22,8 +23,8 @@ final class CachePoolTest {
   }
 
   private final class Replica {
-    final CachePool.Member share = pool.join(OWN);
-    int bytes = share.takeBytes();
+    final CachePool.Member share = requireNonNull(pool.join(OWN));
+    int bytes = share.open().takeBytes();
     int resizes;
 
     void run(Load load) {
@@ -47,8 +48,9 @@ final class CachePoolTest {
         replicas.get(i).run(loads[i]);
       }
       pool.rebalance();
-      replicas.forEach(Replica::resizeIfDue);
-      replicas.forEach(Replica::resizeIfDue);
+      for (int pass = 0; pass < replicas.size(); pass++) {
+        replicas.forEach(Replica::resizeIfDue);
+      }
     }
     return replicas.stream().map(replica -> replica.bytes / MIB).toList();
   }
@@ -126,11 +128,38 @@ final class CachePoolTest {
   }
 
   @Test
-  void anIdleBorrowerReturnsTheMemoryOfDeletedLenders() {
-    after(3, Load.MISSES, Load.NONE, Load.NONE);
-    replicas.subList(1, 3).forEach(lender -> lender.share.leave());
+  void aLaterReplicaGetsTheRangeOfADeletedOneOnceThatHasClosed() {
+    CachePool.Member deleted = replicas.get(1).share;
+    assertThat(pool.join(MIB)).isNull();
 
-    assertThat(after(1).getFirst()).isEqualTo(16);
+    deleted.leave();
+    assertThat(pool.vacantBytes()).isEqualTo(OWN);
+    assertThat(pool.join(MIB)).isNull();
+
+    deleted.giveBack();
+    assertThat(pool.join(OWN + 1)).isNull();
+    assertThat(pool.join(OWN)).isNotNull();
+    assertThat(pool.vacantBytes()).isZero();
+  }
+
+  @Test
+  void aLoanAllocatesNothing() {
+    CachePool.Member borrower = replicas.getFirst().share;
+    CacheMemory before = borrower.memory(OWN);
+
+    after(3, Load.MISSES, Load.NONE, Load.NONE);
+
+    CacheMemory after = borrower.memory(44 * MIB);
+    assertThat(after.capacity).isGreaterThan(2 * before.capacity);
+    assertThat(after.records == before.records && after.index == before.index).isTrue();
+  }
+
+  @Test
+  void aSecondEngineOfOneReplicaGetsOtherMemory() {
+    CachePool.Member share = replicas.getFirst().share;
+    CacheShare second = share.open();
+
+    assertThat(second.memory(second.takeBytes()).records == share.memory(OWN).records).isFalse();
   }
 
   @Test

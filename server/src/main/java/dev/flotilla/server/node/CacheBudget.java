@@ -19,10 +19,13 @@ import java.util.concurrent.CopyOnWriteArrayList;
  * of its {@link NodeMemory}. A replica's <i>allocation</i> determines the sizes of its write-back
  * cache and of its {@linkplain KvMemory tables}, which take about three times as much together.
  *
- * <p>Replicas lend each other the memory of their write-back caches ({@link CachePool}), but an
- * allocation cannot shrink while its replica is open. The replicas that are known at startup
+ * <p>An allocation cannot shrink while its replica is open. The replicas that are known at startup
  * therefore share the whole budget, or as much of it as the pool holds. Replicas added later may
- * overcommit it to 150%, each taking at most a quarter of what remains. This class is thread-safe.
+ * overcommit it to 150%, each taking at most a quarter of what remains.
+ *
+ * <p>The write-back caches of the initial replicas form a {@link CachePool}, in which they lend
+ * each other memory. A later replica joins it if a deleted one has left room. This class is
+ * thread-safe.
  */
 public final class CacheBudget {
   /** The heap of an open replica without its caches, most of it in tables by slot. */
@@ -42,8 +45,16 @@ public final class CacheBudget {
 
   private record Allocation(GroupKind kind, int bytes) {
     long heapBytes() {
-      return WriteBackEngine.heapBytes(writeBackBytes(kind, bytes))
+      return WriteBackEngine.heapBytes(writeBackBytes())
           + (kind == GroupKind.KV ? KvMemory.of(bytes).bytes() : 0);
+    }
+
+    /**
+     * Returns the size of the write-back cache. The history of a {@code KV} replica rounds the
+     * allocation down to a power of two, and the cache gets the remainder in addition.
+     */
+    int writeBackBytes() {
+      return kind == GroupKind.KV ? 2 * bytes - Integer.highestOneBit(bytes) : bytes;
     }
   }
 
@@ -51,10 +62,15 @@ public final class CacheBudget {
   private final NodeMemory pool;
   private final Map<Replica, ClusterConfig.Group> initial = new HashMap<>();
   private final Map<Replica, Allocation> allocations = new HashMap<>();
-  private final CachePool writeBack = new CachePool();
   private final Map<Replica, CachePool.Member> writeBackShares = new HashMap<>();
   private final List<Runnable> resizeListeners = new CopyOnWriteArrayList<>();
   private int totalInitialShares;
+
+  /** Replaced once, when the initial replicas are allocated. */
+  private volatile CachePool writeBack = new CachePool(0);
+
+  /** The memory of {@link #writeBack} that is counted although no replica owns it. */
+  private long vacantBytes;
 
   CacheBudget(long budgetBytes, NodeMemory pool) {
     this.budgetBytes = budgetBytes;
@@ -83,15 +99,16 @@ public final class CacheBudget {
       allocation =
           new Allocation(group.kind(), Math.clamp(Math.min(fairShare, quarter), least, MAX_BYTES));
       add(replica, allocation);
+      countVacantBytes();
     }
     return allocation.bytes();
   }
 
   /** Returns the memory of the write-back cache of a replica that is being opened. */
   synchronized CacheShare writeBackShare(int node, ClusterConfig.Group group) {
-    int bytes = writeBackBytes(group.kind(), allocate(node, group));
-    return writeBackShares.computeIfAbsent(
-        new Replica(node, group.id()), _ -> writeBack.join(bytes));
+    int bytes = new Allocation(group.kind(), allocate(node, group)).writeBackBytes();
+    CachePool.Member member = writeBackShares.get(new Replica(node, group.id()));
+    return member == null ? () -> bytes : member.open();
   }
 
   /** Must be called once a second. */
@@ -109,14 +126,26 @@ public final class CacheBudget {
 
   /** Lowers the budget until the initial replicas leave a tenth of their memory to later ones. */
   private void allocateInitial() {
+    if (initial.isEmpty()) {
+      return;
+    }
     long room = pool.limit(Account.CACHES) / 10 * 9 - (long) initial.size() * REPLICA_BYTES;
     long budget = budgetBytes;
     while (budget > CROWDED_MIN_BYTES && initialHeapBytes(budget) > room) {
       budget -= budget / 64;
     }
+    Map<Replica, Allocation> chosen = new HashMap<>();
+    long writeBackBytes = 0;
     for (Map.Entry<Replica, ClusterConfig.Group> replica : initial.entrySet()) {
-      add(replica.getKey(), initialAllocation(replica.getValue(), budget));
+      Allocation allocation = initialAllocation(replica.getValue(), budget);
+      chosen.put(replica.getKey(), allocation);
+      // One array limits the pool. The replicas that do not fit get their own.
+      int bytes = allocation.writeBackBytes();
+      writeBackBytes += writeBackBytes + bytes <= Integer.MAX_VALUE ? bytes : 0;
     }
+    writeBack = new CachePool((int) writeBackBytes);
+    chosen.forEach(this::add);
+    countVacantBytes();
     initial.clear();
   }
 
@@ -136,6 +165,16 @@ public final class CacheBudget {
     allocations.put(replica, allocation);
     pool.add(Account.CACHES, allocation.heapBytes());
     pool.add(Account.REPLICAS, REPLICA_BYTES);
+    CachePool.Member member = writeBack.join(allocation.writeBackBytes());
+    if (member != null) {
+      writeBackShares.put(replica, member);
+    }
+  }
+
+  private void countVacantBytes() {
+    pool.release(Account.CACHES, vacantBytes);
+    vacantBytes = writeBack.vacantBytes();
+    pool.add(Account.CACHES, vacantBytes);
   }
 
   /** Releases the allocation of a deleted replica. */
@@ -149,15 +188,8 @@ public final class CacheBudget {
     if (allocation != null) {
       pool.release(Account.CACHES, allocation.heapBytes());
       pool.release(Account.REPLICAS, REPLICA_BYTES);
+      countVacantBytes();
     }
-  }
-
-  /**
-   * Returns the size of a replica's write-back cache. The history of a {@code KV} replica rounds
-   * the allocation down to a power of two, and the cache gets the remainder in addition.
-   */
-  private static int writeBackBytes(GroupKind kind, int allocation) {
-    return kind == GroupKind.KV ? 2 * allocation - Integer.highestOneBit(allocation) : allocation;
   }
 
   /**

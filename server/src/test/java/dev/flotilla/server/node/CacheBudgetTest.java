@@ -3,7 +3,9 @@ package dev.flotilla.server.node;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import dev.flotilla.client.routing.GroupKind;
+import dev.flotilla.kv.engine.CachePool;
 import dev.flotilla.raft.env.NodeMemory;
+import dev.flotilla.raft.env.NodeMemory.Account;
 import dev.flotilla.server.config.ClusterConfig;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -30,5 +32,19 @@ final class CacheBudgetTest {
 
     IntStream.rangeClosed(2, 12).forEach(id -> budget.release(1, id));
     assertThat(budget.allocate(1, group(13))).isEqualTo(first);
+  }
+
+  @Test
+  void theCacheOfADeletedInitialReplicaStaysCountedUntilAnotherUsesIt() {
+    NodeMemory memory = NodeMemory.unlimited();
+    CacheBudget budget = new CacheBudget(BUDGET, memory);
+    budget.register(1, group(1));
+    budget.release(1, 1);
+    assertThat(memory.used(Account.CACHES)).isEqualTo(BUDGET);
+
+    assertThat(budget.writeBackShare(1, group(2))).isInstanceOf(CachePool.Member.class);
+    budget.release(1, 2);
+
+    assertThat(memory.used(Account.CACHES)).isEqualTo(BUDGET);
   }
 }
