@@ -52,6 +52,12 @@ final class CheckedRedis implements AutoCloseable {
     return read();
   }
 
+  /** Like {@link #call}, for arguments that contain spaces. */
+  String callWords(String... words) throws IOException {
+    socket.write(RespSocket.command(words));
+    return read();
+  }
+
   /** Sends a command that returns a string or nil. */
   Optional<String> string(String command) throws IOException {
     return Optional.of(call(command))

@@ -10,6 +10,7 @@ import dev.flotilla.launcher.cluster.ProcessFile;
 import dev.flotilla.system.cluster.SuiteSecurity;
 import dev.flotilla.system.e2e.FormClient;
 import dev.flotilla.system.soak.PacedClients.Pace;
+import java.io.IOException;
 import java.util.concurrent.Callable;
 
 /** The clients of each protocol. Most keep their connection, and visitors come and go. */
@@ -21,7 +22,8 @@ final class MixedClients {
 
   private MixedClients() {}
 
-  static void start(PacedClients clients, ProcessFile.BalancerEntry balancer, FlushedDatabase db) {
+  static void start(PacedClients clients, ProcessFile.BalancerEntry balancer, FlushedDatabase db)
+      throws IOException {
     startHttp(clients, balancer.http());
     startJava(clients, balancer.http());
     startRedis(clients, requireNonNull(balancer.redis()), db);
@@ -45,6 +47,10 @@ final class MixedClients {
         SuiteSecurity.client(SuiteSecurity.url(address)).throughBalancers();
     clients.start("Java", "writer", STEADY, builder::connect, javaWrites("java/"));
     clients.start("Java", "visitor", VISITOR, builder::connect, javaWrites("java/visit/"));
+
+    Callable<CountedJobs> worker = () -> new CountedJobs(builder.connect());
+    clients.start("Java", "job producer", STEADY, builder::connect, CountedJobs.producer());
+    clients.start("Java", "job worker", RECEIVER, worker, CountedJobs.consumer());
   }
 
   private static SoakWorkload<FlotillaClient> javaWrites(String prefix) {
@@ -52,7 +58,8 @@ final class MixedClients {
         prefix, KEYS, FlotillaClient::put, (client, key) -> client.get(key).map(StoredValue::text));
   }
 
-  private static void startRedis(PacedClients clients, String address, FlushedDatabase db) {
+  private static void startRedis(PacedClients clients, String address, FlushedDatabase db)
+      throws IOException {
     Callable<CheckedRedis> redis = () -> CheckedRedis.open(address);
     clients.start("Redis", "strings", STEADY, redis, RedisWorkloads.strings("string:", KEYS));
     clients.start("Redis", "visitor", VISITOR, redis, RedisWorkloads.strings("visit:", KEYS));
@@ -60,6 +67,11 @@ final class MixedClients {
     clients.start("Redis", "hashes", STEADY, redis, RedisWorkloads.hashes(KEYS));
     clients.start("Redis", "MULTI", STEADY, redis, RedisWorkloads.transactions(KEYS));
     clients.start("Redis", "flushed database", Pace.perSecond(10), db::connect, db);
+
+    MovingTokens.create(address);
+    clients.start("Redis", "renaming script", Pace.perSecond(10), redis, MovingTokens.mover());
+    clients.start(
+        "Redis", "listing script", Pace.perSecond(1), redis, MovingTokens.listingScript());
 
     RedisQueue queue = new RedisQueue();
     clients.start("Redis", "producer", STEADY, redis, queue.producer());

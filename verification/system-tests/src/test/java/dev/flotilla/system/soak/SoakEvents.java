@@ -46,6 +46,17 @@ final class SoakEvents {
     assertThat(run("backup", "verify", "--deep", target.toString())).contains("Intact: 1 backup");
   }
 
+  /** The export must be of one instant, although the tokens move meanwhile. */
+  void export() {
+    String lines = run("export", "--without-etcd", "--cluster", cluster.directory().toString());
+    assertThat(countKeys(lines, "redis/0/" + MovingTokens.PREFIX)).isEqualTo(MovingTokens.COUNT);
+    assertThat(countKeys(lines, "config/")).isEqualTo(SoakLoad.STABLE_KEYS);
+  }
+
+  private static long countKeys(String export, String prefix) {
+    return export.lines().filter(line -> line.startsWith("{\"key\":\"" + prefix)).count();
+  }
+
   /** Kills the balancer and the node that leads g1 and etcd, and starts both again. */
   void killMachine() throws IOException {
     String node = cluster.awaitLeaderOf("g1");

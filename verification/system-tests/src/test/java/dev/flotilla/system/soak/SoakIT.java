@@ -23,10 +23,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs {@link MixedClients} on all protocols, and rounds of {@link SoakLoad} beside them. In the
- * first half, a group is added, a Redis database is flushed, a backup is taken and a machine is
- * killed. No acknowledged write may be lost, no other process may end, and reads and disks must not
- * {@linkplain Ageing age}.
+ * Runs {@link MixedClients} on all protocols, and rounds of {@link SoakLoad} beside them. Early on,
+ * a group is added, a Redis database is flushed, a backup and an export are taken, a bulk load
+ * meets a slow disk, and a machine is killed. No acknowledged write may be lost, no other process
+ * may end, and reads and disks must not {@linkplain Ageing age}.
  *
  * <p>{@code -Dflotilla.soak.minutes=60} extends the run to an hour. From 30 minutes on, each
  * process's use of each {@link Resource} must also level off.
@@ -65,14 +65,20 @@ final class SoakIT {
   private TestCluster cluster;
   private SoakProcesses processes;
   private FlushedDatabase database;
+  private SlowDiskLoad bulkLoad;
 
   @BeforeEach
   void start() throws IOException {
+    bulkLoad = new SlowDiskLoad(temp);
     cluster =
         ClusterBuilder.in(temp.resolve("data"))
-            .up("--processes", "--groups", "1", "--set", SMALL_LOG);
+            .up(bulkLoad.variables(), "--processes", "--groups", "1", "--set", SMALL_LOG);
     processes = new SoakProcesses(cluster);
-    database = new FlushedDatabase(requireNonNull(cluster.file().balancer().redis()));
+    database = new FlushedDatabase(redisAddress());
+  }
+
+  private String redisAddress() {
+    return requireNonNull(cluster.file().balancer().redis());
   }
 
   @AfterEach
@@ -155,6 +161,8 @@ final class SoakIT {
             new Event("a group was added", events::addGroup),
             new Event("a database was flushed", database::flush),
             new Event("a backup was verified", () -> events.backUp(temp.resolve("backups"))),
+            new Event("the keys were exported", events::export),
+            new Event("a bulk load ran on a slow disk", () -> bulkLoad.run(redisAddress())),
             new Event("a machine was killed and restarted", events::killMachine)));
   }
 

@@ -32,7 +32,7 @@ import org.awaitility.Awaitility;
 
 /** A soak workload that imitates months of use in rounds. Each round removes its temporary keys. */
 final class SoakLoad implements AutoCloseable {
-  private static final int STABLE_KEYS = 500;
+  static final int STABLE_KEYS = 500;
   private static final int STABLE_BYTES = 16_000;
   private static final int JOBS = 400;
   private static final int JOB_BYTES = 8_000;
