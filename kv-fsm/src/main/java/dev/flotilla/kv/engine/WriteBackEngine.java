@@ -297,6 +297,7 @@ public final class WriteBackEngine implements KvEngine {
 
   @Override
   public void finishDeferredWrite() {
+    checkOpen(); // a resize would take the memory of the engine that has replaced this one
     if (startWriteUnlessDiskIsFull() != null && share.isResizeDue()) {
       try {
         resize();
