@@ -116,6 +116,15 @@ public final class ReadPool {
     return readsLeft > 0;
   }
 
+  /**
+   * Makes the pool needed until reads have proved fast. A new process has empty caches. It thereby
+   * also loads the pool's code at its start, which would otherwise stall every replica at once,
+   * just when the disk becomes slow.
+   */
+  public void assumeSlowReads() {
+    readsLeft = HOLD_READS;
+  }
+
   /** Reads a record on the calling thread. */
   byte @Nullable [] read(KvEngine engine, byte[] key) {
     if (isNeeded() || !isPrefetchable.test(key)) {

@@ -72,6 +72,28 @@ final class ReadPoolTest {
   }
 
   @Test
+  void aPoolThatAssumesSlowReadsPrefetchesUntilTheyHaveProvedFast() {
+    AtomicLong tasks = new AtomicLong();
+    ReadPool pool =
+        new ReadPool(
+            task -> {
+              tasks.incrementAndGet();
+              task.run();
+            },
+            () -> 0);
+    pool.assumeSlowReads();
+    try (KvEngine engine = new WriteBackEngine(rocksDb(), Runnable::run, pool, 8 << 10, 'k' << 8)) {
+      fill(engine, 1);
+      assertThat(engine.prefetch(() -> KEYS)).isCompleted();
+      assertThat(tasks).hasPositiveValue();
+
+      assertThat(engine.prefetch(() -> Collections.nCopies(ReadPool.HOLD_READS, bytes("absent"))))
+          .isCompleted();
+      assertThat(engine.readsAreSlow()).isFalse();
+    }
+  }
+
+  @Test
   void thePoolIsNeededOnlyWhileReadsAreSlow() {
     long[] time = {0, ReadPool.SLOW_NANOS + 1};
     ReadPool pool = new ReadPool(Runnable::run, () -> time[0] += time[1]);

@@ -107,16 +107,19 @@ public record NodeResources(
     }
     RocksDbResources engines = new RocksDbResources(size.rocksDbOptions(), bootId());
     ExecutorService readers = startReaders();
+    ReadPool reads =
+        new ReadPool(
+            readers,
+            System::nanoTime,
+            VoluntarySwitches.counter(),
+            KvStateMachine.PREFETCHABLE_KEYS);
+    reads.assumeSlowReads();
     @SuppressWarnings("MustBeClosedChecker") // close() does
     Arena offHeap = Arena.ofShared();
     return new NodeResources(
         new Network(size.eventLoops(nodes.size()), size.networkBufferBytes()),
         engines,
-        new ReadPool(
-            readers,
-            System::nanoTime,
-            VoluntarySwitches.counter(),
-            KvStateMachine.PREFETCHABLE_KEYS),
+        reads,
         readers,
         flushes(size.flushThreads(), replicas + MAX_ADDED_REPLICAS),
         reclaims(engines, caches, nodes.getFirst().id()),
