@@ -60,7 +60,7 @@ public final class GroupLiveness {
     }
 
     long lateNanos() {
-      return Math.max(MIN_LATE_NANOS, LATE_FACTOR * usualNanos);
+      return lateAfterNanos(usualNanos);
     }
 
     long overdueNanos(long nowNanos) {
@@ -147,6 +147,11 @@ public final class GroupLiveness {
     this.reads = new Requests(createdNanos);
     this.writes = new Requests(createdNanos);
     this.lastAnswerNanos = createdNanos;
+  }
+
+  /** Returns the length at which a wait is late, if it usually takes so long. */
+  public static long lateAfterNanos(long usualNanos) {
+    return Math.max(MIN_LATE_NANOS, LATE_FACTOR * usualNanos);
   }
 
   /** Starts the wait of a request that a healthy group answers promptly, unlike a long poll. */

@@ -307,7 +307,7 @@ final class SharedCommit implements RetryPolicy {
 
   @Override
   public void onPrepareTimeout(int group) {
-    policy.recordLate(group);
+    policy.recordAbortBy(group);
   }
 
   @Override

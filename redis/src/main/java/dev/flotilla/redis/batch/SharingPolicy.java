@@ -184,7 +184,7 @@ final class SharingPolicy {
     }
   }
 
-  synchronized void recordLate(int group) {
+  synchronized void recordAbortBy(int group) {
     abortingGroups.set(group);
   }
 
@@ -196,7 +196,7 @@ final class SharingPolicy {
     }
     // A group that refuses at once, as with a full disk, would otherwise abort the others forever.
     if (answer instanceof Failed failed && failed.code() != FailureCode.KEY_LOCKED) {
-      recordLate(failed.group());
+      recordAbortBy(failed.group());
     }
     if (answer instanceof Failed failed && EngineErrors.isGroupDown(failed)) {
       return;

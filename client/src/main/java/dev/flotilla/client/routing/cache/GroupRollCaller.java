@@ -38,14 +38,6 @@ final class GroupRollCaller {
   private static final long HEDGE_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /**
-   * The delay after which a round counts as stalled, and reads fall back to the ordinary path,
-   * which finds a new leader. Like the hedging delay, it grows with the round-trip time.
-   */
-  private static final long STALL_NANOS = TimeUnit.MILLISECONDS.toNanos(50);
-
-  private static final int STALL_FACTOR = 3;
-
-  /**
    * The maximum number of rounds in flight to a distant leader, limited because each response
    * repeats the invalidations of a whole round trip. If only other voters are distant, a round may
    * begin at each {@link #check} until one stalls.
@@ -469,8 +461,7 @@ final class GroupRollCaller {
         markStalled(current);
         return;
       }
-      if (waitedNanos
-              >= Math.max(HEDGE_NANOS + wanRtt * 5 / 4, STALL_FACTOR * averageRoundNanos / 2)
+      if (waitedNanos >= Math.max(HEDGE_NANOS + wanRtt * 5 / 4, averageRoundNanos * 3 / 2)
           && current.leaderHasAnswered
           && !current.hedged) {
         current.voterQueries.stream()
@@ -485,12 +476,18 @@ final class GroupRollCaller {
     }
   }
 
+  /**
+   * Returns the delay after which a round counts as stalled, and reads fall back to the ordinary
+   * path, which finds a new leader. A round also needs followers, so it can stall in a live group.
+   */
   private long stallNanos(RollCallRound round) {
     long usualNanos =
         Math.max(
             averageRoundNanos,
             round.needsMajority ? 0 : liveness.usualNanos(/* ofWrites= */ false));
-    return Math.max(STALL_NANOS + 2 * round.wanRttNanos, STALL_FACTOR * usualNanos);
+    return Math.max(
+        GroupLiveness.lateAfterNanos(0) + 2 * round.wanRttNanos,
+        GroupLiveness.lateAfterNanos(usualNanos));
   }
 
   /** Returns whether {@link #check} has anything left to do. */

@@ -54,7 +54,7 @@ final class GroupCommitMutants {
         scripted("late-group-never-rejoins", "a group that was late once stays apart")
             .edit("SharingPolicy", "abortingGroups.clear(group);", ""),
         scripted("refusing-group-shared-again", "a full disk keeps aborting others")
-            .edit("SharingPolicy", "recordLate(failed.group());", ""),
+            .edit("SharingPolicy", "recordAbortBy(failed.group());", ""),
         scripted("distant-groups-shared", "a batch awaits another's distant group")
             .edit("SharingPolicy", "isDistant || member", "member"),
         scripted("primary-of-first-batch", "the primary is a group that few batches need")
