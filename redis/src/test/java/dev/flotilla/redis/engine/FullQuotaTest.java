@@ -72,6 +72,8 @@ final class FullQuotaTest {
         "XREADGROUP GROUP workers ann STREAMS stream >;MULTI;XACK stream workers 1;COPY large result;EXEC",
         "EVAL \"for i = 1, 150 do redis.call('rpoplpush', 'long', 'long') end\" 0",
         "XREADGROUP GROUP workers ann STREAMS stream >;XCLAIM stream workers bob 0 1;XACK stream workers 1",
+        "XREADGROUP GROUP workers ann STREAMS stream >;XAUTOCLAIM stream workers bob 0 0;"
+            + "MULTI;XACK stream workers 1;XDEL stream 1;EXEC",
         "MULTI;LPOP list;HSET job result done;EXEC",
         "EVAL \"redis.call('incr', 'id') redis.call('lpop', 'list')\" 0",
         "MULTI;SET check 1700000000000 PX 30000;LRANGE list 0 -1;SADD suspects a b c;EXEC",
