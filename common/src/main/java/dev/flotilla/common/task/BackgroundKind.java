@@ -25,8 +25,11 @@ import org.jspecify.annotations.Nullable;
  * <tr><td>exports <td>{@link #EXPORT}
  * <tr><td>deletes by prefix, imports, undeletes <td>{@link #BULK_WRITE}, or admission if a Java
  *     client or a tool sends their writes through a balancer
+ * <tr><td>a mass delete that has watchers <td>its kind, and also the rate at which watchers read,
+ *     which no node's load reveals ({@code RecentWatches})
  * <tr><td>snapshots and backups <td>{@link #FILE_COPY}
- * <tr><td>{@code defrag} <td>RocksDB's rate limiter, which follows the share
+ * <tr><td>full compactions <td>RocksDB's rate limiter, which follows the share. Unless {@code
+ *     defrag} has requested one, its start also waits for the share
  * <tr><td>pipelines, live copies, etcd's ranges <td>admission
  * <tr><td>SCAN, listings, and the history that a watch replays <td>their reader, who has one
  *     bounded page in flight

@@ -42,6 +42,12 @@ final class RocksDbReclaimer implements AutoCloseable {
   /** A large database waits about a minute after it opens, because a restart needs the cores. */
   static final int STARTUP_RUNS = 5;
 
+  /**
+   * While clients are delayed, a large database waits for so many runs, about five minutes. Even a
+   * slow compaction ends by deleting its inputs, during which a disk may stall.
+   */
+  static final int MAX_POSTPONED_RUNS = 25;
+
   private static final long MAX_COOLDOWN_GARBAGE_BYTES = 128 << 20;
 
   /** The approximate maximum that a compaction writes before RocksDB deletes its input files. */
@@ -99,6 +105,7 @@ final class RocksDbReclaimer implements AutoCloseable {
 
   private int startupRunsLeft;
   private int cooldownRunsLeft;
+  private int postponedRuns;
   private volatile int level0Files;
   private volatile long completedRequests;
   private volatile long diskBytes;
@@ -156,11 +163,11 @@ final class RocksDbReclaimer implements AutoCloseable {
   }
 
   /** Compacts if that was requested or is worth it. Blocks until the compaction has ended. */
-  void run() {
+  void run(boolean areClientsDelayed) {
     lock.lock();
     try {
       if (!closed.get()) {
-        compactIfDue();
+        compactIfDue(areClientsDelayed);
         writeStats = new KvEngine.WriteStats(receivedBytes.get(), writtenBytes());
       }
     } catch (RocksDBException | IOException e) {
@@ -173,7 +180,7 @@ final class RocksDbReclaimer implements AutoCloseable {
     }
   }
 
-  private void compactIfDue() throws RocksDBException, IOException {
+  private void compactIfDue(boolean areClientsDelayed) throws RocksDBException, IOException {
     long seenRequests = requests.get();
     long freed = freedBytes.get();
     long recent = recentBytes.get();
@@ -195,6 +202,11 @@ final class RocksDbReclaimer implements AutoCloseable {
       startupRunsLeft--;
       worthIt &= !hasSpaceFor(MAX_STEP_BYTES);
     }
+    boolean mayWait = worthIt && diskBytes >= MIN_PACED_BYTES && hasRoom();
+    if (mayWait && areClientsDelayed && postponedRuns < MAX_POSTPONED_RUNS) {
+      postponedRuns++;
+      worthIt = false;
+    }
     if ((worthIt || seenRequests > completedRequests) && hasSpaceFor(diskBytes - freed)) {
       compact();
       awaitDeletions();
@@ -204,6 +216,7 @@ final class RocksDbReclaimer implements AutoCloseable {
       diskBytes = size(levelBytes());
       completedRequests = seenRequests;
       cooldownRunsLeft = COOLDOWN_RUNS;
+      postponedRuns = 0;
     }
   }
 

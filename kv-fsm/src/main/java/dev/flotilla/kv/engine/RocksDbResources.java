@@ -123,8 +123,11 @@ public final class RocksDbResources implements AutoCloseable {
     boolean canYield =
         reclaimers.stream().anyMatch(RocksDbReclaimer::takeYield)
             && reclaimers.stream().noneMatch(RocksDbReclaimer::isBehind);
-    double share = shares.stream().mapToDouble(DoubleSupplier::getAsDouble).min().orElse(1);
-    writeRate.adjust(rateLimiter().getTotalBytesThrough(), canYield ? share : 1);
+    writeRate.adjust(rateLimiter().getTotalBytesThrough(), canYield ? share() : 1);
+  }
+
+  private double share() {
+    return shares.stream().mapToDouble(DoubleSupplier::getAsDouble).min().orElse(1);
   }
 
   /** Lets full compactions yield to a node's clients, until the result is closed. */
@@ -153,7 +156,7 @@ public final class RocksDbResources implements AutoCloseable {
     List<RuntimeException> failures = new ArrayList<>();
     for (RocksDbReclaimer reclaimer : due) {
       try {
-        reclaimer.run();
+        reclaimer.run(share() < TableWriteRate.YIELDING_SHARE);
       } catch (RuntimeException e) {
         failures.add(e);
       }

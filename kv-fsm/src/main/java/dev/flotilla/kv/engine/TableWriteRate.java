@@ -21,7 +21,7 @@ public final class TableWriteRate {
   static final long YIELDING_BYTES_PER_SECOND = 16L << 20;
 
   /** The share of background work below which the limit falls. */
-  private static final double YIELDING_SHARE = 0.5;
+  static final double YIELDING_SHARE = 0.5;
 
   /** Flushes share the limit, so it does not fall for a minute after a state machine has waited. */
   private static final int INTERVALS_AFTER_WAIT = 240;

@@ -2,6 +2,7 @@ package dev.flotilla.kv.engine;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.io.Closeable;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
@@ -214,6 +215,31 @@ final class AgingEngineTest {
 
     resources.reclaimSpace();
     assertThat(diskBytes()).isLessThan(MEGABYTE);
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"clients recover", "time passes", "an operator asks"})
+  void aRewriteWaitsWhileClientsAreDelayedUntil(String end) throws IOException {
+    put("large", 0, 20, MEGABYTE);
+    engine.flush();
+    delete("large", 0, 20, MEGABYTE);
+    engine.flush();
+    double[] share = {0.1};
+    try (Closeable _ = resources.obey(() -> share[0])) {
+      int runs = end.equals("time passes") ? RocksDbReclaimer.MAX_POSTPONED_RUNS : 2;
+      for (int run = 0; run < runs; run++) {
+        resources.reclaimSpace();
+      }
+      assertThat(diskBytes()).isGreaterThan(20L * MEGABYTE);
+
+      share[0] = end.equals("clients recover") ? 1 : share[0];
+      if (end.equals("an operator asks")) {
+        engine.reclaimSpace();
+      }
+      resources.reclaimSpace();
+
+      assertThat(diskBytes()).isLessThan(MEGABYTE);
+    }
   }
 
   /** RocksDB counts the records of only twenty tables when it opens a database. */

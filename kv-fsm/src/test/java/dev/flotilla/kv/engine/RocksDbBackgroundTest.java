@@ -70,16 +70,16 @@ final class RocksDbBackgroundTest {
   void aLargeDatabasePacesItsDeletionsUnlessItsSpaceIsRequested() throws Exception {
     try (RocksDatabase database = create()) {
       RocksDbReclaimer reclaimer = database.reclaimer;
-      reclaimer.run();
+      reclaimer.run(/* areClientsDelayed= */ false);
       assertThat(reclaimer.files.getDeleteRateBytesPerSecond()).isZero();
 
       put(database, (int) RocksDbReclaimer.MIN_PACED_BYTES);
       database.flush();
-      reclaimer.run();
+      reclaimer.run(/* areClientsDelayed= */ false);
       assertThat(reclaimer.files.getDeleteRateBytesPerSecond()).isPositive();
 
       reclaimer.requestCompaction();
-      reclaimer.run();
+      reclaimer.run(/* areClientsDelayed= */ false);
       assertThat(reclaimer.files.getDeleteRateBytesPerSecond()).isZero();
     }
   }
