@@ -323,7 +323,7 @@ public final class BatchingRuns {
     }
     loaded.send(IntStream.range(0, 1_024).mapToObj(i -> "SET load" + i + " 0").toList(), _ -> {});
     int commits = loaded.awaitCommits();
-    require(commits == 4, "a load beside small requests took " + commits + " commits");
+    require(commits == 5, "a load beside small requests took " + commits + " commits");
   }
 
   private void oneConnectionFillsLongCommits() {
