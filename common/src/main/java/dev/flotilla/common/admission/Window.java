@@ -21,8 +21,14 @@ final class Window {
   /** After so long without requests, a window returns to its idle size. */
   static final long IDLE_NANOS = 1_000_000_000L;
 
-  /** Pauses always leave a window this rate, so that bulk work ends under any load. */
-  private static final int LEAST_UNITS_PER_SECOND = 3_000;
+  /**
+   * Pauses always leave this rate, so that bulk work ends under any load. The windows in use divide
+   * it, because their groups share nodes and the balancer.
+   */
+  private static final int LEAST_UNITS_PER_SECOND = 9_000;
+
+  /** No window gets more than this part of that rate, because one thread applies its work. */
+  private static final int LEAST_DIVISOR = 3;
 
   private static final long MAX_PAUSE_NANOS = 250_000_000L;
   private static final int PROBE_UNITS = 16;
@@ -90,6 +96,11 @@ final class Window {
     return currentUnits + previousUnits;
   }
 
+  /** Returns whether a request has run in this interval, or waits. */
+  boolean isInUse() {
+    return mostUsedUnits > 0 || line.hasTurns();
+  }
+
   boolean isLive(long nowNanos) {
     return liveness.isLiveAt(group, nowNanos, /* mayWrite= */ kind != Kind.READ);
   }
@@ -126,13 +137,17 @@ final class Window {
    * A request cannot be divided, so one that was larger than the window is followed by a pause.
    * That keeps the average in flight at the window's size. A crowd does not wait until it has made
    * small requests late, because it would take the window several intervals to shrink.
+   *
+   * @param bulkWindows how many bulk windows are in use
    */
-  void pauseAfter(Place place, long startedNanos, long nowNanos, boolean hasSmallRequests) {
+  void pauseAfter(
+      Place place, long startedNanos, long nowNanos, boolean hasSmallRequests, int bulkWindows) {
     boolean isCrowded = kind == Kind.BULK && hasSmallRequests && line.hasTurns();
     if ((yields || isCrowded) && place.units > size) {
       double excess = (isCrowded ? place.units : Math.min(place.units, kind.idleUnits)) / size;
-      long maxNanos =
-          Math.min(MAX_PAUSE_NANOS, place.units * 1_000_000_000L / LEAST_UNITS_PER_SECOND);
+      long unitNanos =
+          Math.max(LEAST_DIVISOR, bulkWindows) * 1_000_000_000L / LEAST_UNITS_PER_SECOND;
+      long maxNanos = Math.min(MAX_PAUSE_NANOS, place.units * unitNanos);
       long spreadNanos = Math.round((nowNanos - startedNanos) * excess);
       pauseEndNanos = startedNanos + Math.min(maxNanos, spreadNanos);
     }

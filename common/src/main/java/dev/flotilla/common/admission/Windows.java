@@ -28,6 +28,9 @@ final class Windows {
   /** The start of the last whole interval that had small requests. */
   private long lastSmallNanos;
 
+  /** How many bulk windows were in use in the last interval. */
+  private int bulkWindows;
+
   Windows(Liveness liveness) {
     this.liveness = liveness;
     this.intervalStartNanos = liveness.nanoTime();
@@ -77,7 +80,8 @@ final class Windows {
         smallLoad.add(ownNanos, unloadedNanos + YIELD_DELAY_NANOS);
       }
       if (!ticket.isOverdue) {
-        window.pauseAfter(place, ticket.startedNanos, nowNanos, hasSmallRequests(nowNanos));
+        window.pauseAfter(
+            place, ticket.startedNanos, nowNanos, hasSmallRequests(nowNanos), bulkWindows);
       }
       // A request can be answered without the router, as from a cache.
       liveness.of(window.group).recordAnswerAt(nowNanos);
@@ -97,7 +101,9 @@ final class Windows {
     if (nowNanos - intervalStartNanos < Window.INTERVAL_NANOS) {
       return;
     }
+    bulkWindows = 0;
     for (Group group : groups.values()) {
+      bulkWindows += group.windows.get(Kind.BULK.ordinal()).isInUse() ? 1 : 0;
       double small = (group.smallLoad.isEmpty() ? smallLoad : group.smallLoad).mean();
       group.windows.forEach(each -> each.adjust(each.kind == Kind.BULK ? small : 0, nowNanos));
       group.smallLoad.clear();

@@ -13,6 +13,8 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AdmissionQueueTest {
   private static final long MILLI = 1_000_000;
@@ -161,6 +163,35 @@ class AdmissionQueueTest {
 
     answerInRounds(45, 40);
     assertThat(running.size()).isGreaterThan(20);
+  }
+
+  /** Sends small requests, and answers every request 10 ms after its start. */
+  private void keepSmallRequestsLateForASecond() {
+    for (int step = 0; step < 500; step++) {
+      submit(1, WRITE);
+      pass(2);
+      while (now - running.getFirst().startedNanos >= 10 * MILLI) {
+        queue.finish(running.removeFirst(), /* isAnswered= */ true);
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 12})
+  void theLeastRateOfBulkWorkDoesNotGrowWithTheNumberOfGroups(int groups) {
+    submit(1, WRITE);
+    answerInRounds(1, 1);
+    keepSmallRequestsLateForASecond();
+    List<Request> large = new ArrayList<>();
+    for (int group = 1; group <= groups; group++) {
+      large.addAll(submit(150, Demand.ofKey(group, true, 20_000)));
+    }
+    keepSmallRequestsLateForASecond();
+    large.removeIf(request -> request.hasStarted);
+
+    keepSmallRequestsLateForASecond();
+
+    assertThat(large.stream().filter(request -> request.hasStarted).count()).isBetween(150L, 200L);
   }
 
   @Test
