@@ -69,6 +69,7 @@ public final class NodeBudget {
   private final Map<BackgroundKind, Work> works = new EnumMap<>(BackgroundKind.class);
   private double floor = DEFAULT_PERCENT / 100.0;
   private double share = 1;
+  private volatile double leastOfPeers = 1;
   private long intervalEndNanos;
   private boolean hasClients;
   private int requests;
@@ -102,6 +103,16 @@ public final class NodeBudget {
   public synchronized double share() {
     endIntervals(nanoTime.getAsLong());
     return Math.max(floor, share);
+  }
+
+  /** Records the least share that the other nodes have reported. */
+  public void recordPeersShare(double least) {
+    leastOfPeers = least;
+  }
+
+  /** Returns the share for work on the node's disk, whose fsyncs all of its groups wait for. */
+  public double diskShare() {
+    return Math.min(share(), leastOfPeers);
   }
 
   /** Returns the share as nodes report it to each other: in percent, and 0 if it sets no limit. */

@@ -90,6 +90,16 @@ class NodeBudgetTest {
   }
 
   @Test
+  void workOnTheDiskAlsoYieldsToTheClientsOfOtherNodes() {
+    NodeBudget idle = new NodeBudget(() -> 0);
+
+    idle.recordPeersShare(0.25);
+
+    assertThat(idle.diskShare()).isEqualTo(0.25);
+    assertThat(idle.reportedPercent()).as("or the nodes would keep each other low").isZero();
+  }
+
+  @Test
   void theShareRecoversGraduallyBesideClientsAndQuicklyWithoutThem() {
     overload();
     for (int i = 0; i < 15; i++) {

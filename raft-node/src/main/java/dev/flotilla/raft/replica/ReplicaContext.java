@@ -106,6 +106,7 @@ public final class ReplicaContext {
     if (report.backgroundShare() < 1) {
       reportedNanos.put(node, nowNanos);
     }
+    budget.recordPeersShare(leastBackgroundShare(reports.keySet()));
     if (report.wallMillis() > 0) {
       wallClocks.record(node, report.wallMillis(), nowNanos);
     }

@@ -139,7 +139,7 @@ public final class NodeInstance {
       } catch (IOException | UncheckedIOException | StateStorageException e) {
         throw NodeDirectory.startupFailure(self, e);
       }
-      compactionPacing = cleanup.add(shared.engines().obey(node.budget()::share));
+      compactionPacing = cleanup.add(shared.engines().obey(node.budget()::diskShare));
       // Asking for the state hashes wakes the apply threads of idle groups, which then resize.
       cacheResizes =
           cleanup.add(
