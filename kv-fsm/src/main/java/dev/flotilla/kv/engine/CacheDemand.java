@@ -105,7 +105,7 @@ final class CacheDemand {
     secondsUntilLending = Math.max(0, secondsUntilLending - 1);
     if (isIdle()) {
       missedBytes.reset();
-      // It keeps a loan that nobody else needs, but the next load must earn a new one.
+      // An idle replica keeps a loan that nobody else needs, but its next load must earn a new one.
       borrows &= targetBytes > ownBytes;
     }
     borrows |= missedBytes.sum() >= ownBytes / 2;
